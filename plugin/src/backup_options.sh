@@ -38,23 +38,23 @@ read_decryption_key() {
     private_key=''
     case $key_file in
         *AGE-SECRET-KEY-*) usage_error "--decryption-key takes the name of a file, not the key itself. Remove the key from your shell's history." ;;
-        -) find_private_key ;;
+        -) find_private_keys ;;
         *)
             { [ -r "$key_file" ] && [ ! -d "$key_file" ]; } || usage_error "--decryption-key: $key_file: no such file, or it cannot be read."
-            find_private_key <"$key_file"
+            find_private_keys <"$key_file"
             ;;
     esac
     [ -n "$private_key" ] || usage_error "--decryption-key: $key_file has no line that starts with AGE-SECRET-KEY-1. If a passphrase protects it, use --decryption-key <(age -d FILE)."
 }
 
-find_private_key() {
+find_private_keys() {
     local line
     while read -r line || [ -n "$line" ]; do
         line=${line#$'\357\273\277'}
         case $line in AGE-SECRET-KEY-1*) ;; *) continue ;; esac
-        private_key=${private_key:+$private_key }${line%$'\r'} # the agent reads several keys from one line
+        private_key=$private_key${private_key:+ }${line%$'\r'}
     done
 }
 
-# With --decryption-key=-, the agent reads this line first. A snapshot or the S3 credentials may follow it.
+# With --decryption-key=-, the agent reads this line first. It has all keys of the file. A snapshot or the S3 credentials may follow it.
 print_decryption_key() { [ -z "$key_file" ] || say "$private_key"; }

@@ -1,5 +1,5 @@
 # `kubectl usher changes` and `undelete`. The agent decides; this part passes on the keys, the source and the secrets.
-history_flags=() history_source='' has_prefix=''
+history_flags=() history_source='' has_prefix='' has_first_revision=''
 
 history_source_help() {
     cat <<'TEXT'
@@ -62,7 +62,7 @@ changes_flag() { # FLAG VALUE
     case $1 in
         --prefix) has_prefix=yes; require_text "$2"; history_flags+=("$1=$2") ;;
         --from) history_source=$2; [ -n "$2" ] || usage_error "--from needs a value." ;;
-        --from-revision) require_revision "$@"; history_flags+=("$1=$2") ;;
+        --from-revision) has_first_revision=yes; require_revision "$@"; history_flags+=("$1=$2") ;;
         --keys | --overwrite) history_flags+=("$1") ;;
         *) backup_option "$@" ;;
     esac
@@ -71,7 +71,7 @@ undelete_flag() { changes_flag "$@"; }
 changes_operands() { say KEY; }
 undelete_operands() { say KEY; }
 
-# The container runtime replaces bytes that are not UTF-8, so the agent would get another key.
+# Otherwise `kubectl exec` fails with an internal error of the kubelet.
 require_text() { # KEY
     ! command -v iconv >/dev/null || printf %s "$1" | iconv -f UTF-8 -t UTF-8 >/dev/null 2>&1 ||
         usage_error "kubectl cannot pass a key that is not valid UTF-8. Use --prefix with the part before those bytes."
@@ -116,6 +116,41 @@ changes_command() {
     progress "reading the history in $pod"
     call_history || agent_failed "$state"
     set_history_result changes
+    [ "$output" != json ] || return 0
+    progress ''
+    print_changes && print_changes_summary
+}
+
+# The agent's own table would not show whether `kubectl exec` has lost its end. The agent has quoted each key for a shell.
+print_changes() {
+    sed '$d' "$scratch/answer" | LC_ALL=C awk '
+        function field(name) { return match($0, "\"" name "\":\"?[A-Za-z0-9:.-]+") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : "" }
+        function unquoted(text) { sub(/^"/, "", text); return text == "null" ? "-" : text }
+        function unescaped(text, done, at) {
+            for (; (at = index(text, "\\")) > 0; text = substr(text, at + 2)) done = done substr(text, 1, at - 1) substr(text, at + 1, 1)
+            return done text
+        }
+        {
+            gsub(/[\001-\037\177]/, "")
+            key = $0; sub(/","(key|prefix)_base64":"[^"]*"}$/, "", key)
+            match(key, /,"(key|prefix)":"/); is_prefix = RLENGTH > 8
+            $0 = substr(key, 1, RSTART); key = unescaped(substr(key, RSTART + RLENGTH))
+            if (is_prefix) key = (length(key) == 3 && key ~ /^\$/ ? "" : key) "*"
+            type = unquoted(field("type"))
+            if (NR == 1) printf "%12s  %-24s  %s\n", "REVISION", "TIME", (type != "" ? "TYPE    KEY" : "    PUTS   DELETES  KEYS")
+            counts = type != "" ? sprintf("%-6s", type) : sprintf("%8s  %8s", field("puts"), field("deletes"))
+            printf "%12s  %-24s  %s  %s\n", field("revision"), unquoted(field("time")), counts, key
+        }'
+}
+
+print_changes_summary() {
+    local first last deleted_at
+    first=$(json_field "$answer" first_revision) last=$(json_field "$answer" last_revision) deleted_at=$(json_field "$answer" largest_delete.revision)
+    [[ $first$last$deleted_at =~ ^[0-9]+$ ]] || return 0
+    if [ "$first" -le "$last" ]; then say "Read revisions $first to $last."; else say "There is no change after revision $last."; fi
+    [[ $first -le 2 || -n $history_source$has_first_revision ]] || say "etcd has compacted the earlier revisions. To read a backup, add --from LOCATION."
+    [ -z "$deleted_at" ] ||
+        say "The largest delete is revision $deleted_at. To undo it, run \`kubectl usher undelete\` with --to-revision $((deleted_at - 1))."
 }
 
 undelete_command() {
@@ -124,7 +159,7 @@ undelete_command() {
     if [ -z "$yes" ] || [ -n "$dry" ]; then
         progress "comparing the keys in $pod"
         call_history --dry-run || agent_failed "$state"
-        [ "$(wc -l <"$scratch/answer")" -le 11 ] || say "Only the first keys of each kind are shown: --dry-run -o json lists all."
+        [[ $output == json || $(wc -l <"$scratch/answer") -le 11 ]] || say "Only the first keys of each kind are shown: --dry-run -o json lists all."
         [[ -z $dry && $(json_field "$answer" reason) != undelete-nothing ]] || { set_history_result keys; return; }
         confirm "Write these keys to $to_set in $(namespace_text)?"
         # The newest change in a backup location moves on while the user reads the plan.

@@ -12,7 +12,7 @@ file:DIR in the pods. For list and verify, it defaults to the location of the sc
 
 actions:
   save       take a snapshot, and verify it (default: STATEFULSET-TIME.db in the current directory)
-  list       list the snapshots in a location, oldest first
+  list       list the snapshots in a location, oldest first, and the ranges of a continuous backup
   verify     check a file's checksum, or the checksum and database of the named or newest snapshot
 
 examples:
@@ -85,6 +85,11 @@ save_to_file() { # FILE, or nothing
 
 verify_file() { # FILE
     { [ -f "$1" ] && [ -r "$1" ]; } || fail "$1: no such file, or it cannot be read." 2
+    case ${key_file:+encrypted}$(head -c 4 "$1" | od -An -tx1 | tr -d ' \n') in
+        encrypted* | 6167652d | 1f8b*) # age or gzip
+            fail "only a pod can check a compressed or encrypted file. Run \`kubectl usher restore --from $(shell_words "$1") --dry-run\`, with --decryption-key if it is encrypted." 3
+            ;;
+    esac
     progress "reading $1"
     is_intact "$1" || fail "$1 is incomplete, damaged or not a snapshot: its last 32 bytes are not the SHA-256 of the rest." 3
     say "The checksum of $1 is correct. \`kubectl usher restore --from FILE --dry-run\` also checks its database."
@@ -124,16 +129,27 @@ list_in_location() {
     flatten_json <<<"$answer" | awk -F'\t' '
         function cell(row, name) { return (row, name) in cells ? cells[row, name] : "-" }
         $1 == "truncated" && $2 == "true" { is_cut = 1 }
-        split($1, path, ".") == 3 { cells[path[2], path[3]] = $2; rows = path[2] + 1 }
+        function print_spans(kind, name, at, row) {
+            for (at = 0; at < count[kind]; at++) {
+                row = kind "." at
+                printf format, name, cell(row, "first_revision"), cell(row, "last_revision"), cell(row, "cluster"), cell(row, "first_time"), cell(row, "last_time")
+            }
+        }
+        split($1, path, ".") == 3 { cells[path[1] "." path[2], path[3]] = $2; count[path[1]] = path[2] + 1 }
         END {
             format = "%-20s  %12s  %10s  %-16s  %s\n"
-            if (rows == 0) print "There are no snapshots."; else printf format, "TIME", "REVISION", "SIZE", "CLUSTER", "LOCATION"
-            for (row = 0; row < rows; row++) {
+            if (count["snapshots"] == 0) print "There are no snapshots."; else printf format, "TIME", "REVISION", "SIZE", "CLUSTER", "LOCATION"
+            for (at = 0; at < count["snapshots"]; at++) {
+                row = "snapshots." at
                 bytes = cell(row, "bytes") + 0
                 size = bytes < 1e6 ? sprintf("%.1f kB", bytes / 1e3) : sprintf("%.1f MB", bytes / 1e6)
                 printf format, cell(row, "time"), cell(row, "revision"), size, cell(row, "cluster"), cell(row, "place")
             }
             if (is_cut) print "The list is truncated: older snapshots may be missing."
+            format = "%-10s  %12s  %12s  %-16s  %-24s  %s\n"
+            if (count["ranges"] + count["gaps"] > 0) printf "\n" format, "CHANGES", "FIRST", "LAST", "CLUSTER", "FROM", "TO"
+            print_spans("ranges", "restorable"); print_spans("gaps", "gap")
+            if (count["gaps"] > 0) print "warning: the continuous backup has a gap. A revision in it can be restored only if the next snapshot is not compacted past it."
         }'
 }
 

@@ -1,9 +1,10 @@
 """What `changes`, `undelete` and the flags for backups pass to the agent. kubectl is a script that records it."""
+# flake8: noqa: F811
 import json
 import shlex
 
 import pytest
-from test_plugin_cli import shipped  # noqa: F401
+from test_plugin_cli import shipped, user  # noqa: F401
 from test_plugin_restore_cli import COMPLETES, OTHER_MEMBER, requests, user_with  # noqa: F401
 
 PRIVATE_KEY = "AGE-SECRET-KEY-1" + "Q" * 58
@@ -24,7 +25,7 @@ def with_key(user, text=f"\ufeff# public key: age1...\r\n\r\n {PRIVATE_KEY}\r\n#
 
 
 @pytest.mark.parametrize("key", ["", "--yes", "-h", "help", "a[0]//", "x]/yes/false", " it's \"$HOME\" * `id`\\n=ü\n"])
-def test_a_key_reaches_the_agent_unchanged(user_with, key):  # noqa: F811
+def test_a_key_reaches_the_agent_unchanged(user_with, key):
     user = user_with(RECORDS)
     assert user.run(f"changes --prefix={shlex.quote(key)} --keys")[0] == 0
     assert agent_words(user) == ["changes", "--output=json", f"--prefix={key}", "--keys"]
@@ -33,14 +34,14 @@ def test_a_key_reaches_the_agent_unchanged(user_with, key):  # noqa: F811
 
 
 @pytest.mark.parametrize("flags, code", [("", 2), ("--dry-run", 0), ("--dry-run -y", 0)])
-def test_undelete_writes_nothing_without_a_confirmation(user_with, flags, code):  # noqa: F811
+def test_undelete_writes_nothing_without_a_confirmation(user_with, flags, code):
     user = user_with(RECORDS)
     assert user.run(f"undelete /a --to-revision 7 {flags}")[0] == code
     assert "--dry-run" in agent_words(user) and not [call for call in user.calls if "--yes" in call]
 
 
 @pytest.mark.parametrize("line", ["changes", "undelete /a -y"])
-def test_a_truncated_answer_is_no_success(user_with, line):  # noqa: F811
+def test_a_truncated_answer_is_no_success(user_with, line):
     code, out, _ = user_with().run(f"{line} -o json", ANSWER='{"ok":true,"written":')
     assert code == 1 and not json.loads(out)["ok"]
 
@@ -49,7 +50,7 @@ def test_a_truncated_answer_is_no_success(user_with, line):  # noqa: F811
     ("restore -y --from etcd.db", "snapshot"), ("restore -y --from file:/backups", ""),
     ("restore -y --from s3://b/p", "AWS_ACCESS_KEY_ID = reader\n"), ("undelete /a -y --from etcd.db", "snapshot"),
     ("changes", "AWS_ACCESS_KEY_ID = reader\n"), ("snapshot verify s3://b/p", "AWS_ACCESS_KEY_ID = reader\n")])
-def test_the_private_key_goes_only_to_standard_input(user_with, line, follows):  # noqa: F811
+def test_the_private_key_goes_only_to_standard_input(user_with, line, follows):
     """Also if the shell traces all commands and exports all variables."""
     user = with_key(user_with(S3_SECRET, RECORDS_RESTORE, RECORDS))
     code, out, err = user.run(f"{line} --decryption-key backup.key", SHELLOPTS="xtrace:allexport", private_key="exported")
@@ -58,12 +59,12 @@ def test_the_private_key_goes_only_to_standard_input(user_with, line, follows): 
     assert PRIVATE_KEY not in out + err + "".join(user.calls) + (user.home / "environment").read_text()
 
 
-def test_the_member_that_the_agent_chooses_gets_the_target_and_the_key(user_with):  # noqa: F811
-    user = with_key(user_with(OTHER_MEMBER, RECORDS_RESTORE))
+def test_the_member_that_the_agent_chooses_gets_the_target_and_the_key(user_with):
+    user = with_key(user_with(OTHER_MEMBER, RECORDS_RESTORE), f"{PRIVATE_KEY}\n# the next one\n{PRIVATE_KEY}\n")
     assert user.run("restore --from etcd.db -y --to-time '2026-12-31 23:59:00Z' --decryption-key backup.key")[0] == 0
     assert [pod for pod, _ in requests(user)] == ["etcd-0", "etcd-2"]
     assert "--to-time=2026-12-31 23:59:00Z" in agent_words(user)
-    assert (user.home / "received").read_text() == f"{PRIVATE_KEY}\nsnapshot"
+    assert (user.home / "received").read_text() == f"{PRIVATE_KEY} {PRIVATE_KEY}\nsnapshot"
 
 
 @pytest.mark.parametrize("line, hint", [
@@ -77,17 +78,43 @@ def test_the_member_that_the_agent_chooses_gets_the_target_and_the_key(user_with
     ("rescue --to-revision 7", "no such flag"), ("snapshot save --decryption-key backup.key", "only for verify"),
     ("changes --decryption-key none.key", "no such file"), ("changes --decryption-key etcd.db", "has no line"),
     ("changes --decryption-key -", "has no line"), (f"changes --decryption-key {PRIVATE_KEY}", "not the key itself")])
-def test_wrong_input_reaches_no_cluster(user_with, line, hint):  # noqa: F811
-    user = with_key(user_with(), f"{PRIVATE_KEY}\n{PRIVATE_KEY[:-1]}P\n")
+def test_wrong_input_reaches_no_cluster(user_with, line, hint):
+    user = with_key(user_with())
     code, _, err = user.run(line)
     assert code == 2 and hint in err and PRIVATE_KEY not in err and not user.calls
 
 
-def test_several_keys_travel_on_one_line(user_with):  # noqa: F811
-    """A continuous backup may span a key rotation."""
-    user = with_key(user_with(OTHER_MEMBER, RECORDS_RESTORE), f"{PRIVATE_KEY}\r\n# new\n{PRIVATE_KEY[:-1]}P\n")
-    assert user.run("restore --from etcd.db -y --decryption-key backup.key")[0] == 0
-    assert (user.home / "received").read_text() == f"{PRIVATE_KEY} {PRIVATE_KEY[:-1]}P\nsnapshot"
+def json_lines(*objects):
+    return "\n".join(json.dumps(one, separators=(",", ":")) for one in objects)
+
+
+def test_the_table_of_changes(user):
+    key, time = r"""$'/a\x00","prefix":"b","deletes":9'""", "2026-12-31T23:59:00.123Z"
+    lines = [{"revision": 4710, "time": time, "puts": 1, "deletes": 0, "key": key, "key_base64": "L2E="},
+             {"revision": 2 ** 53 + 1, "time": None, "puts": 0, "deletes": 14000, "prefix": "/app/", "prefix_base64": "L2E="}]
+    answer = json_lines(*lines, {"ok": True, "first_revision": 4000, "last_revision": 2 ** 53 + 1, "largest_delete": lines[1]})
+    out = user.run("changes", ANSWER=answer)[1]
+    assert [row.split() for row in out.splitlines()[2:4]] == [["4710", time, "1", "0", key], [str(2 ** 53 + 1), "-", "0", "14000", "/app/*"]]
+    assert f"--to-revision {2 ** 53}" in out and "--from LOCATION" in out
+    assert json.loads(user.run("changes -o json", ANSWER=answer)[1])["changes"] == lines
+    answer = json_lines({"revision": 7, "time": None, "type": "delete", "key": "/a", "key_base64": "L2E="}, {"ok": True})
+    assert user.run("changes --keys", ANSWER=answer)[1].split()[1:] == ["REVISION", "TIME", "TYPE", "KEY", "7", "-", "delete", "/a"]
+
+
+def test_the_list_shows_ranges_and_gaps(user):
+    span = {"cluster": "c1", "first_revision": 5, "last_revision": 9}
+    answer = json_lines({"ok": True, "snapshots": [{"place": name, "bytes": 1} for name in "ab"], "ranges": [span], "gaps": [span]})
+    rows = [row.split() for row in user.run("snapshot list s3://b/p", ANSWER=answer)[1].splitlines()]
+    assert [row[-2:] for row in rows[2:4]] == [["-", "a"], ["-", "b"]]
+    assert [row[:4] for row in rows[6:8]] == [["restorable", "5", "9", "c1"], ["gap", "5", "9", "c1"]] and rows[8][0] == "warning:"
+
+
+@pytest.mark.parametrize("start", [b"age-encryption.org/v1", b"\x1f\x8b\x08"])
+def test_an_encoded_file_is_not_called_damaged(user_with, start):
+    user = user_with()
+    (user.home / "etcd.db").write_bytes(start + bytes(100))
+    code, _, err = user.run("snapshot verify etcd.db")
+    assert code == 3 and "--dry-run" in err and "damaged" not in err
 
 
 def lacks_commands(*names):
@@ -96,7 +123,7 @@ def lacks_commands(*names):
 
 @pytest.mark.parametrize("flag", ["--to-revision=7", "--to-time=2026-12-31T23:59:00Z", "--decryption-key=backup.key"])
 @pytest.mark.parametrize("agent", ["first release", "first release, no pod runs", "knows restore"])
-def test_an_older_agent_does_not_restore_without_the_flag(user_with, flag, agent):  # noqa: F811
+def test_an_older_agent_does_not_restore_without_the_flag(user_with, flag, agent):
     name = flag.split("=")[0]
     rejects = f"*' restore --output=json'*) echo 'etcd-usher restore: {name}: no such flag (see --help)' >&2; exit 2 ;;"
     user = with_key(user_with("*' get pods '*) ;;" if "no pod" in agent else "",
@@ -106,18 +133,18 @@ def test_an_older_agent_does_not_restore_without_the_flag(user_with, flag, agent
     assert not [call for call in user.calls if " scale " in call or " annotate " in call]
 
 
-def test_an_invalid_time_is_not_blamed_on_the_version(user_with):  # noqa: F811
+def test_an_invalid_time_is_not_blamed_on_the_version(user_with):
     user = user_with("*' restore --output=json'*) echo 'etcd-usher restore: --to-time: invalid value' >&2; exit 2 ;;")
     code, _, err = user.run("restore --from etcd.db -y --to-time noon")
     assert code == 2 and "invalid value" in err and "too old" not in err
 
 
 @pytest.mark.parametrize("line", ["changes", "undelete /a -y", "snapshot verify s3://b/p --decryption-key backup.key"])
-def test_an_older_agent_is_named(user_with, line):  # noqa: F811
+def test_an_older_agent_is_named(user_with, line):
     code, _, err = with_key(user_with(lacks_commands("changes", "undelete"))).run(line)
     assert code == 3 and "needs a newer etcd-usher" in err
 
 
-def test_one_current_agent_is_enough(user_with):  # noqa: F811
+def test_one_current_agent_is_enough(user_with):
     user = user_with("*' etcd-'[01]' '*' undelete '*) echo 'etcd-usher: no such command: undelete' >&2; exit 2 ;;")
     assert user.run("undelete /a -y")[0] == 0 and " exec -i etcd-2 " in user.calls[-1]
