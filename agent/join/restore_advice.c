@@ -124,6 +124,7 @@ static void write_advice(const struct usher *usher, struct site_survey *survey, 
 {
     struct bounded_text gone USHER_CLEANUP(bounded_text_done) = {.max_bytes = RESTORE_ADVICE_BYTES};
     struct restore_sources sources;
+    struct restore_source folder = {.is_continuous = true};
     const struct restore_source *newest;
 
     if (!list_gone(usher, survey, &gone) || rescue_decide(&survey->volumes).reason == REASON_RESCUE_NOT_NEEDED)
@@ -133,6 +134,11 @@ static void write_advice(const struct usher *usher, struct site_survey *survey, 
     if (newest == NULL)
         return;
     describe_newest(text, usher, newest);
+    if (!newest->is_volume && usher->settings->snapshot_changes_ms > 0) { /* a named snapshot lacks the segments */
+        bounded_text_add_c(text, ", with the later changes of the continuous backup");
+        snprintf(folder.name, sizeof folder.name, "%.1151s", usher->settings->snapshot_to);
+        newest = &folder;
+    }
     if (newest->is_volume && strstr(newest->name, "://") != NULL) {
         bounded_text_add_c(text, ". The status at that site names the command that restores it");
         return;

@@ -174,6 +174,11 @@ static void add_newest_source(struct message *message, const struct restore_run 
         message_seen(message, "the newest is %s, which a rescue uses only if --gone does not name it", source);
         return;
     }
+    if (run->history.continues_to >= newest->revision) { /* this also works where the folder is ambiguous */
+        message_seen(message, "the newest is %s, which the same command restores with --to-revision=%" PRIu64, source,
+                     run->history.continues_to);
+        return;
+    }
     if (run->facts.has_target) { /* the user does not want the newest, and the source may be an uploaded file */
         message_seen(message, "the target is revision %" PRIu64 ", and the newest is %s", run->facts.chosen.revision,
                      source);

@@ -77,6 +77,11 @@ void snapshot_print_history(const struct admin_command *admin, const struct time
 
     if (result->skipped[0] != '\0')
         admin_print(admin, "warning: a segment is unusable, so other files take its place: %s", result->skipped);
+    if (result->continues_to > 0)
+        admin_print(admin,
+                    "warning: only this snapshot is used. To include the later changes in the segments beside it, add "
+                    "--to-revision=%" PRIu64,
+                    result->continues_to);
     if (result->ends_before_target)
         admin_print(admin,
                     "warning: the backup ends before %s. It is unknown whether the cluster was idle until then, or "

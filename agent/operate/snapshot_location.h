@@ -22,7 +22,8 @@ USHER_MUST_CHECK bool snapshot_list_segments(struct store *store, const struct s
 /* The highest revision of a cluster with segments in the store's folder; 0 if it has none, UINT64_MAX if unknown. */
 uint64_t snapshot_newest_change(struct store *store, const struct store_limits *limits, struct cluster_id cluster);
 
-/* Prints where a revision came from, and the warnings about it. Prints nothing for a snapshot that is used as it is. */
+/* Prints where a revision came from, and the warnings about it. Prints nothing for a backup without segments or target.
+ */
 void snapshot_print_history(const struct admin_command *admin, const struct timeline_result *result);
 
 /* Opens the backup location or local path that the command's argument names. The caller closes the store. */

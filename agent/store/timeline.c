@@ -216,6 +216,8 @@ bool timeline_fetch(const struct timeline_request *request, const char *path, st
                usher_error_errno(err, errno, "cannot rename %s", backup->path));
     if (is_done) {
         read_time(backup);
+        if (path != NULL && backup->is_single && !backup_has_target(backup))
+            backup_find_continuation(backup);
         request->store->result = backup->result.stored;
         *out = backup->result;
     }

@@ -168,6 +168,22 @@ bool backup_open(struct backup *backup, struct usher_error *err)
     return list_segments(store, limits, (struct cluster_id){0}, &backup->timeline, err);
 }
 
+void backup_find_continuation(struct backup *backup)
+{
+    struct timeline_result *result = &backup->result;
+    struct store *store = backup->request.store;
+    struct usher_error ignored;
+    uint64_t reached;
+
+    store->location = backup->folder;
+    if (!cluster_id_is_known(result->cluster) ||
+        !list_segments(store, backup->request.limits, result->cluster, &backup->timeline, &ignored))
+        return;
+    reached = timeline_reach(&backup->timeline, result->cluster, result->revision);
+    result->continues_to = reached > result->revision ? reached : 0;
+    result->newest = timeline_extent_of(&backup->timeline, result->cluster).newest;
+}
+
 static void drop_copy(struct backup *backup)
 {
     if (backup->hidden != NULL)

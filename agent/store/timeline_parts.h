@@ -31,6 +31,8 @@ static inline bool backup_has_target(const struct backup *backup)
 /* Lists what the request needs. On success there is at least one snapshot. */
 USHER_MUST_CHECK bool backup_open(struct backup *backup, struct usher_error *err);
 void backup_close(struct backup *backup); /* also after a failed backup_open() */
+/* For a single snapshot that was read without a target: sets result.continues_to. Best effort. */
+void backup_find_continuation(struct backup *backup);
 void backup_locate(const struct backup *backup, const struct timeline_snapshot *snapshot, char out[STORE_TEXT_BYTES]);
 /* Copies a snapshot to backup->path, and fills in its revisions and the result's base. */
 USHER_MUST_CHECK bool backup_read_snapshot(struct backup *backup, struct timeline_snapshot *snapshot,

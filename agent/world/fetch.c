@@ -57,6 +57,10 @@ static bool download(struct fetch *fetch, struct store *store)
     else if (users[0] != '\0')
         log_info("set the password of %s to the agent's current one in the copy of %s (--reset-root-password)", users,
                  result.base);
+    if (is_done && result.continues_to > 0)
+        log_warn("--restore-from names one snapshot, so the later changes in the segments beside it are not restored. "
+                 "To get them, restore %s again with --to-revision=%" PRIu64,
+                 result.base, result.continues_to);
     if (is_done && result.is_folded)
         log_info("restoring revision %" PRIu64 ", the newest change: %s and %zu segments", result.revision, result.base,
                  result.segment_count);

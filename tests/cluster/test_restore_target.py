@@ -122,11 +122,13 @@ def test_all_volumes_are_lost(bed, deploy, s3):  # noqa: F811
     (bed.folder / "password").write_text("a new one")
     client.ROOT_PASSWORD[:] = ["a new one"]
     west.replace_volumes(*west.pods)
+    wait_until(lambda: f"restore --from {west.location} " in (west.pods[0].folder / "sidecar.log").read_text(), "the log advises the location, not a snapshot", 120)
     flags = OPTION, f"--decryption-key={right}"
     with nothing_changes(west):
-        assert restore(west, OPTION)[0] == restore(west, OPTION, f"--decryption-key={wrong}")[0] == 3
+        assert restore(west, OPTION) == (3, "snapshot-key-missing")
+        assert restore(west, OPTION, f"--decryption-key={wrong}") == (3, "snapshot-key-wrong")
         code, older = check(west, f"s3://backups/{snapshot}", *flags)
-        assert (code, older["reason"]) == (3, "restore-older") and "--from s3://backups/west " in older["message"], older
+        assert (code, older["reason"]) == (3, "restore-older") and f"--to-revision={newest.revision}" in older["message"], older
         assert restore(west, *flags, f"--to-revision={newest.revision - 1}") == (3, "restore-older")
     assert west.kubectl.usher("restore", "--from", west.location, *flags, "--yes").outcome == COMPLETE
     assert_restored(west, newest)

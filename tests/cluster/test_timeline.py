@@ -219,7 +219,8 @@ def test_a_named_snapshot_uses_its_segments_only_for_a_target(location):
     location.fill()
     named = location.add_snapshot(BASE)
     location.add_snapshot(LATER)
-    assert location.write(source=named)["revision"] == BASE
+    alone = location.write(source=named)
+    assert alone["revision"] == BASE and f"--to-revision={LAST}" in alone["text"]
     result = location.write("--to-revision=55", source=named)
     assert (result["base"], result["segments"]) == (f"file:{named}", 5)
     assert location.write(before(55), source=named)["sha256"] == location.write("--to-revision=54", source=f"file:{named}")["sha256"]

@@ -26,10 +26,11 @@ struct timeline_result {
     char base[STORE_TEXT_BYTES]; /* the location of the snapshot that was read */
     uint64_t base_revision;      /* above `revision` if the snapshot was rewound */
     uint64_t newest;             /* the highest revision of that cluster that the backup is known to have */
-    size_t segment_count;        /* of the segments that were read */
-    uint64_t unknown_ttls;       /* the number of leases that got FOLD_UNKNOWN_TTL_S */
-    bool has_segments;           /* the backup has segments of that cluster, read or not */
-    bool is_folded;              /* false: the file is the base, unchanged, with its history */
+    uint64_t continues_to; /* a snapshot was named without a target: what the segments beside it reach; 0 = no more */
+    size_t segment_count;  /* of the segments that were read */
+    uint64_t unknown_ttls; /* the number of leases that got FOLD_UNKNOWN_TTL_S */
+    bool has_segments;     /* the backup has segments of that cluster, read or not */
+    bool is_folded;        /* false: the file is the base, unchanged, with its history */
     /* The backup ends before the target time. Either the cluster was idle, or its later changes were not uploaded. */
     bool ends_before_target;
     struct store_result stored;      /* of the base */
