@@ -92,7 +92,8 @@ bool history_receive(struct store_limits limits, const char *path, enum reason *
     bool is_received;
 
     limits.silence_ms = STDIN_SILENCE_MS;
-    is_received = store_receive(STDIN_FILENO, "standard input", &limits, path, NULL, &result, err);
+    is_received = store_receive(STDIN_FILENO, "standard input", admin->settings->encoding.key_file, &limits, path, NULL,
+                                &result, err);
     *out_reason = result.reason;
     return is_received;
 }
