@@ -52,12 +52,13 @@ static bool choose_member(struct undelete *run)
     return address != NULL;
 }
 
+/* Any member with a quorum will do: the leader need not be reachable from here. */
 static struct admin_decision await_member(struct admin_command *admin, void *self)
 {
     const struct cluster_view *view = &admin->usher.view;
     struct admin_decision objection = admin_objection(view);
 
-    if (choose_member(self) && (objection.action == ADMIN_UNKNOWN || objection.reason == REASON_ACCESS_NOT_ROOT))
+    if (choose_member(self) && (view->access == REASON_UNKNOWN || view->access == REASON_ACCESS_NOT_ROOT))
         return (struct admin_decision){0};
     return objection.action != ADMIN_UNKNOWN ? objection : admin_decided(ADMIN_WAIT, REASON_ORDER_NO_QUORUM);
 }
@@ -68,13 +69,15 @@ bool undelete_connect(struct undelete *run, struct usher_error *err)
 
     undelete_note_progress(run);
     decision = admin_await(run->admin, await_member, run, run->by);
+    if (decision.action != ADMIN_UNKNOWN) {
+        run->reason = decision.reason;
+        (void)admin_explain(run->admin, &decision, err);
+        return false;
+    }
     if (!cluster_id_is_known(run->cluster))
         run->cluster = run->admin->facts.cluster;
-    if (decision.action == ADMIN_UNKNOWN)
-        return true;
-    run->reason = decision.reason;
-    (void)admin_explain(run->admin, &decision, err);
-    return false;
+    /* Every user may ask for a lease, and the response names the cluster. */
+    return cluster_id_is_known(run->cluster) || undelete_is_lease_live(run, 1, err) != TRI_UNKNOWN;
 }
 
 void undelete_note_progress(struct undelete *run)
@@ -192,4 +195,22 @@ enum undelete_outcome undelete_call(struct undelete *run, const char *path, stru
             return outcome;
     }
     return OUTCOME_FAILED;
+}
+
+/* The TTL is -1 for a lease that does not exist, and 0 in its last second. */
+enum tri undelete_is_lease_live(struct undelete *run, int64_t lease, struct usher_error *err)
+{
+    size_t at = (size_t)((uint64_t)lease % UNDELETE_LEASES);
+    struct bounded_text request = {.max_bytes = UNDELETE_BUFFER_BYTES};
+    json_t *reply = NULL;
+
+    if (run->leases[at].id == lease)
+        return run->leases[at].is_live;
+    (void)bounded_text_printf(&request, "{\"ID\":\"%" PRId64 "\"}", lease);
+    if (undelete_call(run, "/v3/kv/lease/timetolive", &request, false, &reply, err) != OUTCOME_OK)
+        return TRI_UNKNOWN;
+    run->leases[at].id = lease;
+    run->leases[at].is_live = undelete_read_number(reply, "TTL") < 0 ? TRI_NO : TRI_YES;
+    json_decref(reply);
+    return run->leases[at].is_live;
 }

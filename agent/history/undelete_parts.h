@@ -70,6 +70,8 @@ void undelete_note_progress(struct undelete *run);
  * member. Only if `has_several_keys` can it return NO_RESPONSE. After OK, the caller releases *out_reply. */
 enum undelete_outcome undelete_call(struct undelete *run, const char *path, struct bounded_text *request,
                                     bool has_several_keys, json_t **out_reply, struct usher_error *err);
+/* Asks etcd, unless run->leases has the answer. UNKNOWN sets err. */
+enum tri undelete_is_lease_live(struct undelete *run, int64_t lease, struct usher_error *err);
 /* Appends `before`, and the bytes as a JSON string in base64. undelete_call() checks for an overflow. */
 void undelete_add_bytes(struct bounded_text *request, const char *before, struct byte_view bytes);
 /* etcd omits a field that is zero. */

@@ -30,24 +30,6 @@ static bool is_agent_key(struct byte_view key)
 }
 
 /* --- Comparing keys with the cluster --- */
-/* The TTL is -1 for a lease that does not exist, and 0 in its last second. */
-static enum tri is_lease_live(struct undelete *run, int64_t lease, struct usher_error *err)
-{
-    size_t at = (size_t)((uint64_t)lease % UNDELETE_LEASES);
-    struct bounded_text request = {.max_bytes = UNDELETE_BUFFER_BYTES};
-    json_t *reply = NULL;
-
-    if (run->leases[at].id == lease)
-        return run->leases[at].is_live;
-    (void)bounded_text_printf(&request, "{\"ID\":\"%" PRId64 "\"}", lease);
-    if (undelete_call(run, "/v3/kv/lease/timetolive", &request, false, &reply, err) != OUTCOME_OK)
-        return TRI_UNKNOWN;
-    run->leases[at].id = lease;
-    run->leases[at].is_live = undelete_read_number(reply, "TTL") < 0 ? TRI_NO : TRI_YES;
-    json_decref(reply);
-    return run->leases[at].is_live;
-}
-
 static bool judge(struct undelete *run, struct undelete_key *key, const json_t *response, struct usher_error *err)
 {
     const json_t *range = json_object_get(response, "response_range");
@@ -69,7 +51,7 @@ static bool judge(struct undelete *run, struct undelete_key *key, const json_t *
     if (range == NULL || buffer.overflowed)
         return usher_error_set(err, "etcd's response to a transaction is incomplete");
     if (undelete_decide(&facts) == UNDELETE_UNKNOWN)
-        facts.is_lease_live = is_lease_live(run, key->lease, err);
+        facts.is_lease_live = undelete_is_lease_live(run, key->lease, err);
     key->verdict = undelete_decide(&facts);
     key->revision = facts.revision;
     return key->verdict != UNDELETE_UNKNOWN;

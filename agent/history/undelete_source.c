@@ -122,7 +122,7 @@ static enum undelete_outcome read_history(struct undelete *run, uint64_t revisio
     for (rewind_cursor(run, &cursor); !cursor.is_done && outcome == OUTCOME_OK; set_end(&cursor)) {
         json_t *reply = NULL;
         outcome = request_range(run, &cursor, revision, false, &reply, err);
-        if (outcome == OUTCOME_NO_RESPONSE) {
+        if (outcome == OUTCOME_NO_RESPONSE || (outcome == OUTCOME_TOO_LARGE && cursor.window.limit > 1)) {
             cursor.window.limit = 1;
             outcome = OUTCOME_OK;
         } else if (outcome == OUTCOME_OK) {

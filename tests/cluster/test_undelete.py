@@ -319,7 +319,7 @@ def test_a_token_that_expires_during_the_run(start, secret):  # noqa: F811
     etcd = start(proxy=True)
     good = etcd.put(numbered(300))
     etcd.delete(b"/app/")
-    enable_auth(types.SimpleNamespace(client=etcd.address))
+    enable_auth(types.SimpleNamespace(client=etcd.address, name="etcd"))
     puts = etcd.proxy.once(b"request_put", lambda: etcd.call("auth/user/changepw", {"name": "root", "password": "secret"}), skip=1)
     result = etcd.undelete("--prefix=/app/", f"--to-revision={good}", "--user=root", f"--password-file={secret}", "--yes")
     assert result["written"] == 300 and len(puts) > 3
@@ -352,6 +352,11 @@ def test_tls_and_authentication(bed, secret, subject):  # noqa: F811
         assert etcd.keys(b"/app/") == wanted and result["keys"] == {b"/app/expired": "lease-expired"}
     assert etcd.undelete("--prefix=/app/", f"--to-revision={deleted}", "--user=root", code=3)["deleted_at_revision"] == len(wanted)
     assert "permission denied" in etcd.undelete("--prefix=/", f"--to-revision={good}", "--user=app", "--yes", code=3)["message"]
+
+    subprocess.run([USHER, "snapshot", f"file:{bed.folder}", *etcd.flags, "--user=root"], env={}, check=True, capture_output=True, timeout=60)
+    etcd.delete(b"/app/000001")
+    assert etcd.undelete("--prefix=/app/", f"--from=file:{bed.folder}", "--user=app", "--yes")["written"] == 10
+    assert etcd.undelete("/app/large", f"--from=file:{bed.folder}", "--user=app")["cluster_id"] == f"{int(pod.status()['header']['cluster_id']):x}"
 
 
 @pytest.mark.slow

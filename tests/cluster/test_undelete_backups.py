@@ -34,8 +34,9 @@ def test_a_snapshot_file(start, bed):
     for revision, keys in wanted.items():
         for source in (file, "-"):
             etcd.delete(b"")
+            target = [f"--to-revision={revision}"] if revision != newest else []
             with open(file, "rb") as stdin:
-                result = etcd.undelete("--prefix=/app/", f"--from={source}", *([f"--to-revision={revision}"] if revision != newest else []), "--yes", stdin=stdin)
+                result = etcd.undelete("--prefix=/app/", f"--from={source}", *target, "--yes", stdin=stdin)
             assert etcd.keys() == keys and result["keys"] == {b"/app/expired": "lease-expired"}
             assert (result["revision"], result["deleted_at_revision"]) == (revision, 100 if revision == deleted else 0)
 

@@ -53,16 +53,15 @@ enum tri undelete_fits(const struct endpoint_view *member, int64_t quota_bytes, 
 struct undelete_window undelete_next_window(struct undelete_window last, const struct undelete_page *page,
                                             size_t prefix_bytes)
 {
-    struct undelete_window next = last;
-    size_t fitting = page->bytes > 0 ? page->count * WINDOW_BYTES / page->bytes : last.limit;
+    size_t depth = last.depth, limit = 2 * last.limit < WINDOW_KEYS ? 2 * last.limit : WINDOW_KEYS;
 
     if (page->has_more && page->count > 1)
-        next.depth = page->shared_bytes;
-    else if (!page->has_more && page->count <= last.limit / 4) /* an empty window may end a long common prefix */
-        next.depth -= page->count > 0 || last.depth < 16 ? last.depth > 0 : last.depth / 8;
-    next.depth = next.depth > prefix_bytes ? next.depth : prefix_bytes;
-    next.limit = 2 * last.limit < WINDOW_KEYS ? 2 * last.limit : WINDOW_KEYS;
-    if (fitting < next.limit)
-        next.limit = fitting > 0 ? fitting : 1;
-    return next;
+        depth = page->shared_bytes;
+    else if (!page->has_more && page->count == 0 && depth >= 8) /* it may be the end of a long common prefix */
+        depth -= depth / 8;
+    else if (!page->has_more && page->count <= last.limit / 4 && depth > 0)
+        depth--;
+    if (page->bytes > 0 && page->count * WINDOW_BYTES / page->bytes < limit)
+        limit = page->count * WINDOW_BYTES / page->bytes;
+    return (struct undelete_window){depth > prefix_bytes ? depth : prefix_bytes, limit > 0 ? limit : 1};
 }
