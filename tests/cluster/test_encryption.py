@@ -96,6 +96,7 @@ def test_key_files_as_people_save_them(bed, check, key, other):
     for saved in windows.encode("utf-8-sig"), windows.encode("utf-16"), (other.text + "\n" + key.text).encode(), f' "{key.private}" # prod'.encode():
         file.write_bytes(saved)
         assert check(content, file)["code"] == 0, saved
+    assert check(content, "-", given=f"{other.private} {key.private}\n".encode())["code"] == 0
     assert check(content, "/dev/stdin", given=(other.text + key.text).encode())["code"] == 0
     mistyped = key.private[:-1] + ("Q" if key.private[-1] != "Q" else "P")
     for saved, reason, words in [(other.text, "wrong", "none match"), (f"# {key.private}\n{other.text}", "wrong", "none match"), ("", "missing", "no line"),
