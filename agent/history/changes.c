@@ -133,7 +133,8 @@ static bool list_changes(struct listing *listing, struct usher_error *err)
     if (from[0] == '\0')
         return copy_member(listing, err) && list_copy(listing, &sink, err);
     if (strcmp(from, "-") == 0)
-        return history_receive(limits, listing->scratch.copy, &listing->refusal, err) && list_copy(listing, &sink, err);
+        return history_receive(listing->admin, limits, listing->scratch.copy, &listing->refusal, err) &&
+               list_copy(listing, &sink, err);
     return list_backup(listing, &limits, &sink, err);
 }
 

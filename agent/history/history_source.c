@@ -86,7 +86,8 @@ bool history_open_store(const struct settings *settings, const char *from, struc
     return store_open(location, settings, environ, out_store, err);
 }
 
-bool history_receive(struct store_limits limits, const char *path, enum reason *out_reason, struct usher_error *err)
+bool history_receive(const struct admin_command *admin, struct store_limits limits, const char *path,
+                     enum reason *out_reason, struct usher_error *err)
 {
     struct store_result result = {0};
     bool is_received;

@@ -23,5 +23,5 @@ void scratch_close(struct scratch *scratch);
 USHER_MUST_CHECK bool history_open_store(const struct settings *settings, const char *from, struct store **out_store,
                                          struct usher_error *err);
 /* Saves the snapshot on standard input as `path`. Sets *out_reason even on failure. */
-USHER_MUST_CHECK bool history_receive(struct store_limits limits, const char *path, enum reason *out_reason,
-                                      struct usher_error *err);
+USHER_MUST_CHECK bool history_receive(const struct admin_command *admin, struct store_limits limits, const char *path,
+                                      enum reason *out_reason, struct usher_error *err);
