@@ -40,7 +40,9 @@ def fill(etcd, count):
 
 def bring_back(etcd, count, *words):
     """Deletes the keys and brings them back. Returns the elapsed seconds, the CPU seconds of the command and etcd, and the command's peak MiB."""
-    revision = etcd.delete(b"/app/") - 1
+    revision = etcd.revision
+    for first in range(0, count, 100_000):  # one delete of a million keys can exceed etcd's request timeout
+        etcd.delete(key_of(first)[:-5].encode())
     began, cpu_s, peak_kib = time.monotonic(), -sum(os.times()[2:4]) - processor_ms(etcd.process) / 1000, 0
     process = subprocess.Popen(etcd.command("--prefix=/app/", "--yes", *(words or [f"--to-revision={revision}"])), env={}, stdout=subprocess.DEVNULL)
     while process.poll() is None:  # ru_maxrss would include this interpreter's memory from before the exec

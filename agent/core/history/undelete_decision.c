@@ -53,7 +53,7 @@ enum tri undelete_fits(const struct endpoint_view *member, int64_t quota_bytes, 
 struct undelete_window undelete_next_window(struct undelete_window last, const struct undelete_page *page,
                                             size_t prefix_bytes)
 {
-    size_t depth = last.depth, limit = 2 * last.limit < WINDOW_KEYS ? 2 * last.limit : WINDOW_KEYS;
+    size_t depth = last.depth, limit = last.limit < WINDOW_KEYS / 2 ? 2 * last.limit : WINDOW_KEYS;
 
     if (page->has_more && page->count > 1)
         depth = page->shared_bytes;
