@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "history_source.h"
 #include "undelete_parts.h"
 #include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
@@ -222,7 +223,7 @@ static bool undelete(struct undelete *run, struct usher_error *err)
 
     if (!check_usage(run, err))
         return false;
-    undelete_remove_abandoned(run->directory);
+    scratch_remove_abandoned(settings);
     admin->deadline = admin_timeout(admin);
     if (!undelete_connect(run, err) || !undelete_read_source(run, err) || !show_plan(run, err))
         return false;
@@ -249,16 +250,6 @@ static bool undelete(struct undelete *run, struct usher_error *err)
     return true;
 }
 
-/* In a pod, only the data volume is sure to have space, and /tmp may count as memory. */
-static const char *choose_directory(const struct settings *settings)
-{
-    const char *temporary = getenv("TMPDIR");
-
-    if (access(settings->data_dir, W_OK | X_OK) == 0)
-        return settings->data_dir;
-    return temporary != NULL && temporary[0] != '\0' && strlen(temporary) < PATH_BYTES ? temporary : "/tmp";
-}
-
 static enum usher_exit run_command(struct admin_command *admin, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
@@ -274,7 +265,7 @@ static enum usher_exit run_command(struct admin_command *admin, struct usher_err
     }
     run->admin = admin;
     run->selected = (struct byte_view){(const uint8_t *)selected, strlen(selected)};
-    run->directory = choose_directory(settings);
+    run->directory = scratch_parent(settings);
     result = undelete(run, err) ? USHER_EXIT_DONE : err->exit;
     admin_print_result(admin, result, run->reason, err, result_json(run));
     if (run->plan != NULL)

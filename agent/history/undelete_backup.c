@@ -1,56 +1,12 @@
 /* Reads the keys of `etcd-usher undelete` from a backup, through a temporary copy. */
-#include <errno.h>
-#include <fcntl.h>
-#include <ftw.h>
-#include <glob.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <unistd.h>
 
+#include "history_source.h"
 #include "undelete_parts.h"
 #include "usher/disk/snapshot_history.h"
 #include "usher/join/observe.h"
 
-/* The copy lies in a directory of this name, which its run keeps locked. So an unlocked one is abandoned. */
-#define SCRATCH ".usher-undelete-"
-
-enum { SCRATCH_BYTES = PATH_BYTES + 64, STDIN_SILENCE_MS = 10 * 60 * 1000 };
-
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *position)
-{
-    (void)status;
-    (void)kind;
-    (void)position;
-    (void)remove(path);
-    return 0;
-}
-
-static void remove_scratch(const char *path) { (void)nftw(path, remove_entry, 2, FTW_DEPTH | FTW_PHYS | FTW_MOUNT); }
-
-static int open_scratch(const char *path) { return open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC); }
-
-void undelete_remove_abandoned(const char *directory)
-{
-    char pattern[SCRATCH_BYTES];
-    glob_t found = {0};
-
-    snprintf(pattern, sizeof pattern, "%s/" SCRATCH "??????", directory);
-    (void)glob(pattern, GLOB_NOSORT | GLOB_NOESCAPE, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        struct stat status;
-        int fd = open_scratch(found.gl_pathv[i]);
-        if (fd < 0)
-            continue;
-        if (fstat(fd, &status) == 0 && status.st_uid == geteuid() && flock(fd, LOCK_EX | LOCK_NB) == 0)
-            remove_scratch(found.gl_pathv[i]);
-        close(fd);
-    }
-    globfree(&found);
-}
-
-/* --- Fetching --- */
 static bool is_over(void *self, struct usher_error *err)
 {
     const struct admin_command *admin = self;
@@ -66,19 +22,17 @@ static bool is_over(void *self, struct usher_error *err)
 
 static bool receive(struct undelete *run, struct store_limits limits, const char *path, struct usher_error *err)
 {
-    static const char label[] = "standard input";
     uint64_t revision = run->admin->settings->history.to.revision;
-    struct store_result result;
     struct snapshot_history history;
+    enum reason reason = REASON_UNKNOWN;
 
-    limits.silence_ms = STDIN_SILENCE_MS;
-    if (!store_receive(STDIN_FILENO, label, run->admin->settings->encoding.key_file, &limits, path, NULL, &result,
-                       err)) {
-        run->reason = result.reason;
+    if (!history_receive(run->admin, limits, path, &reason, err)) {
+        run->reason = reason;
         return false;
     }
     return snapshot_history_read(path, &history, err) &&
-           timeline_rewind(path, label, revision != 0 ? revision : history.revision, &limits, &run->source, err);
+           timeline_rewind(path, "standard input", revision != 0 ? revision : history.revision, &limits, &run->source,
+                           err);
 }
 
 static bool fetch(struct undelete *run, const char *from, struct store_limits limits, const char *path,
@@ -86,14 +40,9 @@ static bool fetch(struct undelete *run, const char *from, struct store_limits li
 {
     const struct settings *settings = run->admin->settings;
     struct timeline_request request = {.limits = &limits, .target = settings->history.to, .cluster = run->cluster};
-    char location[STORE_TEXT_BYTES], *file = NULL;
     bool is_fetched;
 
-    if (!store_location_is_intended(from) && (file = realpath(from, NULL)) == NULL)
-        return usher_error_errno(err, errno, "cannot read %s", from);
-    snprintf(location, sizeof location, "%s%s", file != NULL ? "file:" : "", file != NULL ? file : from);
-    free(file);
-    if (!store_open(location, settings, environ, &request.store, err))
+    if (!history_open_store(settings, from, &request.store, err))
         return false;
     is_fetched = timeline_fetch(&request, path, &run->source, err);
     if (!is_fetched)
@@ -125,7 +74,6 @@ static bool check_cluster(struct undelete *run, struct usher_error *err)
     return true;
 }
 
-/* --- Reading --- */
 static bool take(void *self, const struct change *change, struct usher_error *err)
 {
     struct undelete *run = self;
@@ -161,18 +109,13 @@ static bool read_copy(struct undelete *run, const char *from, const char *path, 
 
 bool undelete_read_backup(struct undelete *run, const char *from, struct usher_error *err)
 {
-    char scratch[SCRATCH_BYTES], path[SCRATCH_BYTES + sizeof "/etcd.db"];
+    struct scratch scratch;
     bool is_read;
-    int fd;
 
-    snprintf(scratch, sizeof scratch, "%s/" SCRATCH "XXXXXX", run->directory);
-    if (mkdtemp(scratch) == NULL || (fd = open_scratch(scratch)) < 0)
-        return usher_error_errno(err, errno, "cannot create a temporary directory in %s", run->directory);
-    (void)flock(fd, LOCK_SH); /* where that is not supported, no other run removes the directory either */
-    snprintf(path, sizeof path, "%s/etcd.db", scratch);
-    is_read = read_copy(run, from, path, err);
-    remove_scratch(scratch);
-    close(fd);
+    if (!scratch_open(run->admin->settings, &scratch, err))
+        return false;
+    is_read = read_copy(run, from, scratch.copy, err);
+    scratch_close(&scratch);
     undelete_note_progress(run);
     return is_read;
 }

@@ -86,8 +86,6 @@ USHER_MUST_CHECK bool undelete_read_source(struct undelete *run, struct usher_er
 /* --- undelete_backup.c --- */
 /* Adds the selected keys of a snapshot file, a backup location or standard input ("-") to the plan. */
 USHER_MUST_CHECK bool undelete_read_backup(struct undelete *run, const char *from, struct usher_error *err);
-/* Removes the copies of backups that killed runs have left in the directory. */
-void undelete_remove_abandoned(const char *directory);
 
 /* --- undelete_plan.c --- */
 /* Starts an empty plan, and discards any earlier one. Between these two calls, add each key of the source once. */
