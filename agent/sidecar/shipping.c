@@ -105,21 +105,27 @@ static void ask_others(struct memory *memory, const struct iteration *iteration,
     ask(memory, iteration, (struct member_id){0});
 }
 
+/* The verdict is permanent, so the other members must confirm it. */
 static void check_divergence(struct memory *memory, const struct iteration *iteration)
 {
     struct shipping_progress *progress = &memory->facts.progress;
+    uint64_t revision = memory->facts.revision;
     struct message message;
 
-    if (memory->facts.revision >= memory->ahead) {
+    if (revision >= memory->ahead) {
         memory->ahead = progress->shipped > progress->restorable ? progress->shipped : progress->restorable;
         memory->ahead_polls = 0;
-    } else if (!progress->has_diverged && ++memory->ahead_polls >= DIVERGED_POLLS) {
-        progress->has_diverged = true;
-        message_set_reason(&message, REASON_SHIPPING_DIVERGED);
-        message_seen(&message, "the backup has revision %" PRIu64 ", and the cluster %" PRIu64, memory->ahead,
-                     memory->facts.revision);
-        usher_warn(iteration->usher, REASON_SHIPPING_DIVERGED, "ContinuousBackupDiverged", &message);
+        return;
     }
+    if (progress->has_diverged || ++memory->ahead_polls < DIVERGED_POLLS)
+        return;
+    revision = cluster_view_revision(iteration_poll_all(iteration).view, iteration->cluster);
+    if (revision == 0 || revision >= memory->ahead)
+        return;
+    progress->has_diverged = true;
+    message_set_reason(&message, REASON_SHIPPING_DIVERGED);
+    message_seen(&message, "the backup has revision %" PRIu64 ", and the cluster %" PRIu64, memory->ahead, revision);
+    usher_warn(iteration->usher, REASON_SHIPPING_DIVERGED, "ContinuousBackupDiverged", &message);
 }
 
 static void save(struct memory *memory, const struct iteration *iteration)
@@ -244,7 +250,8 @@ static void follow_snapshots(struct memory *memory, const struct iteration *iter
     const struct task_status *reported = iteration_last_status(iteration);
     struct disk_counters counters = {0};
 
-    if (schedule_is_current(&reported->last_snapshot, iteration->cluster, &usher->record))
+    if (cluster_id_is_known(iteration->cluster) &&
+        schedule_is_current(&reported->last_snapshot, iteration->cluster, &usher->record))
         merge(memory, (struct shipping_progress){.restorable = reported->last_snapshot.revision});
     if (usher->counters.snapshots_taken != memory->snapshots_taken) {
         memory->snapshots_taken = usher->counters.snapshots_taken;
