@@ -18,12 +18,13 @@
 enum {
     FIRST_SEGMENT_MS = 1000, /* after a handover, the backup is behind already */
     LEASE_CALL_MS = 10 * 1000,
-    EXPIRED_LEASE_TTL_S = 60, /* etcd no longer knows its TTL */
+    RETRY_MAX_MS = 30 * 1000,
     KNOWN_LEASES = 16 * 1024,
 };
 
 struct known_lease {
-    int64_t id, ttl_s;
+    int64_t id;
+    int64_t ttl_s;    /* 0 = it had ended, so etcd no longer knew its TTL */
     uint64_t segment; /* the last one to which it was added */
 };
 
@@ -90,7 +91,7 @@ static bool add_lease(struct shipper *shipper, int64_t lease, struct usher_error
         return false;
     known->id = lease;
     known->segment = shipper->segment;
-    return segment_writer_add_lease(shipper->writer, lease, known->ttl_s > 0 ? known->ttl_s : EXPIRED_LEASE_TTL_S, err);
+    return known->ttl_s <= 0 || segment_writer_add_lease(shipper->writer, lease, known->ttl_s, err);
 }
 
 /* --- uploads --- */
@@ -139,7 +140,7 @@ static bool retry_upload(struct shipper *shipper)
     while (shipper->closed.bytes > 0) {
         message_copy_line(&shipper->failure.message, line, sizeof line);
         fprintf(stderr, SHIPPER_FAILED_PREFIX "%.2000s\n", line);
-        if (admin_sleep(shipper->admin, SHIPPING_TURN_MS, deadline_never()))
+        if (admin_sleep(shipper->admin, SHIPPING_TURN_MS + shipper->interval_ms, deadline_in_ms(RETRY_MAX_MS)))
             return false;
         if (upload_once(shipper))
             return true;

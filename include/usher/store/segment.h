@@ -43,7 +43,7 @@ struct segment_writer;
 USHER_MUST_CHECK struct segment_writer *segment_writer_new(struct cluster_id cluster, const char *directory,
                                                            struct usher_error *err);
 void segment_writer_free(struct segment_writer *writer); /* accepts NULL */
-/* Add a lease to each segment that uses it, before the first such change. */
+/* Add a lease to each segment that uses it, before the first such change, unless its TTL is unknown. */
 USHER_MUST_CHECK bool segment_writer_add_lease(struct segment_writer *writer, int64_t lease, int64_t ttl_s,
                                                struct usher_error *err);
 /* Reads `revision`, `is_delete` and `time_ms`, and a delete's `key` or a put's `record`. Fails if a revision is
