@@ -121,6 +121,15 @@ spec:
           annotations:
             summary: 'The last successful backup of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} is older than twice the backup interval. `etcd-usher status` in each pod shows the cause.'
             runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdSnapshotOld") }}
+        {{- if ne (.Values.snapshots.changes | default "off") "off" }}
+        - alert: EtcdContinuousBackupBehind
+          expr: max(etcd_usher_changes_lag_seconds{ {{- $of -}} }) > 3 * max(etcd_usher_changes_interval_seconds{ {{- $of -}} }) + 60
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            summary: 'The continuous backup of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} lacks the writes of the last {{ "{{ $value | humanizeDuration }}" }}. `etcd-usher status` in each pod shows the cause, and the last revision that can be restored.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdContinuousBackupBehind") }}
+        {{- end }}
         - alert: EtcdAlarmActive
           expr: max by (type) (etcd_usher_alarms{ {{- $of -}} }) > 0
           for: 1m
