@@ -16,8 +16,7 @@ static struct service {
 
 static int64_t interval_ms(void) { return sim_pods.of[0].settings.snapshot_every_ms; }
 
-/* -1 if no pod of the site serves its recorded cluster and could take a snapshot. */
-static int serving_slot(const struct sim_set *site)
+int backup_rules_serving_slot(const struct sim_set *site)
 {
     for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++)
         if (etcd_has_quorum(slot) && cluster_id_equals(sim_etcd.processes[slot].cluster->id, site->record.cluster) &&
@@ -49,7 +48,7 @@ static void check_status(int slot, const struct sim_cluster *cluster)
 
 static void check_site(const struct sim_set *site, struct service *service)
 {
-    int slot = sim_is_calm ? serving_slot(site) : -1;
+    int slot = sim_is_calm ? backup_rules_serving_slot(site) : -1;
     const struct sim_cluster *cluster = slot < 0 ? NULL : sim_etcd.processes[slot].cluster;
     int64_t last_ms, due_ms;
 

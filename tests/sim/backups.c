@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "restore.h"
+#include "defects.h"
 #include "usher/store/location.h"
 
 enum { BACKUPS_MAX = 1024 };
@@ -40,6 +40,7 @@ static void add(const char *location, const char *file_name, const struct snapsh
     if (backup->data.cluster == NULL || !cluster_id_equals(backup->data.cluster->id, name->cluster) ||
         etcd_revision(backup->data) < name->revision)
         rules_broken("R6: %s does not hold what its name says", path);
+    shipping_note_snapshot(location, name->cluster, name->revision);
     sim_counts.snapshots++;
 }
 

@@ -41,3 +41,11 @@ void drill_two_rescues(struct task *operator_task);
 /* -- backup_rules.c: R9 -- */
 void backup_rules_tick(void);
 void backup_rules_await(void); /* passes time until every site has shown that it backs up the serving cluster */
+int backup_rules_serving_slot(const struct sim_set *site); /* -1 = no pod of the site could back up its cluster */
+
+/* -- shipping.c: continuous backup, R10 and R11 -- */
+void shipping_init(struct world *world);
+void shipping_end(void *self);
+void shipping_note_snapshot(const char *location, struct cluster_id cluster, uint64_t revision);
+void shipping_tick(void);
+void shipping_await(void); /* passes time until every site has one shipper that keeps up */

@@ -54,6 +54,7 @@ static void configure_pods(const struct sim_set *first_site)
     bool has_native_sidecars = rng_percent(60), shares_backups = rng_percent(60), knows_all_sites = rng_percent(30);
     int64_t every_ms = (schedule_is_on(SCHEDULE_OWN_BACKUP) && rng_percent(20) ? 3600 : rng_between(10, 30)) * 1000;
     unsigned keep = (unsigned)rng_between(0, 3);
+    int64_t changes_ms = schedule_is_on(SCHEDULE_CHANGES) && rng_percent(40) ? rng_between(1, 10) * 1000 : 0;
 
     for (int slot = 0; slot < SLOTS; slot++) {
         struct settings *settings = &sim_pods.of[slot].settings;
@@ -67,6 +68,7 @@ static void configure_pods(const struct sim_set *first_site)
         settings->with_init = has_native_sidecars;
         settings->restore_bump = RESTORE_BUMP;
         settings->snapshot_every_ms = every_ms;
+        settings->snapshot_changes_ms = changes_ms;
         settings->snapshot_keep = keep;
         snprintf(settings->set_record, PATH_BYTES, "configmap:etcd");
         snprintf(settings->snapshot_to, PATH_BYTES, "file:%s/backups-%d", sim_folder,
@@ -83,6 +85,7 @@ void restore_scenario_tick(void)
     versions_tick();
     restore_rules_tick();
     backup_rules_tick();
+    shipping_tick();
     for (int slot = 0; slot < SLOTS && sim_now_ms() % STEP_MS == 0; slot++) {
         struct pod *pod = &sim_pods.of[slot];
         if (!pod->is_dead && !sim_pods.cut_off[slot])
@@ -223,6 +226,7 @@ void restore_scenario(void *argument)
         must_reach(is_complete, "complete");
         restore_rules_volumes();
         backup_rules_await();
+        shipping_await();
         faults_pass_ms(left > 0 ? rng_between(0, 15000) : 0);
     }
 }

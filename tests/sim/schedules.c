@@ -30,6 +30,7 @@ static struct {
     [SCHEDULE_SCALED_IN_RESTORE] = {"scaled-in-restore", true},
     [SCHEDULE_TWO_RESCUES] = {"two-rescues", true},
     [SCHEDULE_OWN_BACKUP] = {"own-backup", true},
+    [SCHEDULE_CHANGES] = {"changes", true},
     [SCHEDULE_DRILL] = {"drill", true},
 };
 

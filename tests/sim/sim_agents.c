@@ -92,6 +92,11 @@ void sim_read_agent_snapshots(void *self, const struct member_list *list, struct
         out[i] = (struct agent_report){.last_snapshot = status->tasks.last_snapshot,
                                        .is_taking_snapshot = status->tasks.is_taking_snapshot};
         out[i].last_snapshot.cluster = status->cluster;
+        if (status->tasks.changes.every_ms == 0 || !member_id_equals(status->member, list->members[i].id))
+            continue;
+        out[i].responded = true;
+        out[i].cluster = status->cluster;
+        out[i].changes = status->tasks.changes.report;
     }
     await_timeout(all_responded, deadline);
 }
@@ -176,6 +181,12 @@ static void end_snapshot(void *self)
         scheduled[caller->slot]->is_terminated = true;
 }
 
+static void abandon_commands(void *self)
+{
+    end_snapshot(self);
+    shipping_end(self);
+}
+
 static void grant_lease(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
     struct caller *caller = self;
@@ -202,6 +213,8 @@ void sim_agents_init(struct world *world)
     world->maintenance.snapshot = stream_snapshot;
     world->host.begin_snapshot = begin_snapshot;
     world->host.poll_snapshot = poll_snapshot;
-    world->host.end_snapshot = world->host.abandon_commands = end_snapshot;
+    world->host.end_snapshot = end_snapshot;
+    world->host.abandon_commands = abandon_commands;
+    shipping_init(world);
     world->maintenance.refresh_free_pages = grant_lease;
 }
