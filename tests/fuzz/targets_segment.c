@@ -1,3 +1,112 @@
-#include "targets.h"
+/* The two streams of a continuous backup: etcd's watch, and the stored segment. */
+#include <string.h>
 
-const struct fuzz_target fuzz_segment[] = {{0}};
+#include "targets.h"
+#include "usher/core/fnv1a.h"
+#include "usher/etcd/etcd_watch.h"
+#include "usher/store/segment.h"
+
+/* Both corpus files have the revisions 5 to 7 of this cluster. */
+enum { CLUSTER = 0xc1, FIRST = 5, LAST = 7 };
+
+struct seen {
+    uint64_t revision, position, complete, sum;
+};
+
+static bool take_change(void *self, const struct change *change, struct usher_error *err)
+{
+    struct seen *seen = self;
+
+    (void)err;
+    fuzz_require(change->key.bytes > 0, "a change has a key");
+    fuzz_require(change->revision > seen->complete, "a complete revision gets no more changes");
+    fuzz_require(change->revision == seen->revision
+                     ? change->position == seen->position + 1
+                     : change->position == 0 && (seen->revision == 0 || change->revision == seen->revision + 1),
+                 "no revision or position is skipped");
+    seen->revision = change->revision;
+    seen->position = change->position;
+    seen->sum = fnv1a(fnv1a(seen->sum, change->key.at, change->key.bytes), change->record.at, change->record.bytes);
+    return true;
+}
+
+static bool on_revision(void *self, uint64_t revision)
+{
+    struct seen *seen = self;
+
+    fuzz_require(revision == seen->revision && revision > seen->complete, "each revision is completed once");
+    seen->complete = revision;
+    return true;
+}
+
+static size_t piece_bytes(size_t left, size_t step) { return left < step ? left : step; }
+
+static bool parse_watch(const char *bytes, size_t length, size_t step, struct seen *seen)
+{
+    const struct watch_request request = {
+        .first = FIRST, .cluster = {CLUSTER}, .sink = {seen, take_change, NULL}, .on_revision = on_revision};
+    struct usher_error err = {0};
+    struct watch_stream stream;
+    bool is_open = true;
+
+    watch_stream_init(&stream, &request);
+    for (size_t at = 0; at < length && is_open; at += step)
+        is_open = watch_stream_add(
+            &stream, (struct byte_view){(const uint8_t *)bytes + at, piece_bytes(length - at, step)}, &err);
+    watch_stream_done(&stream);
+    fuzz_require(is_open == (err.text[0] == '\0'), "exactly an ended watch has a message");
+    return is_open;
+}
+
+static bool parse_segment(const char *bytes, size_t length, size_t step, struct seen *seen)
+{
+    const struct segment_name name = {.first = FIRST, .last = LAST, .time = UINT64_C(20270115080000)};
+    const struct change_sink sink = {seen, take_change, NULL};
+    struct usher_error err = {0};
+    struct segment_parser *parser = segment_parser_new((struct cluster_id){CLUSTER}, &name, &sink, &err);
+    bool is_valid = parser != NULL;
+
+    for (size_t at = 0; at < length && is_valid; at += step)
+        is_valid = segment_parser_add(parser, bytes + at, piece_bytes(length - at, step), &err);
+    is_valid = is_valid && segment_parser_end(parser, &err);
+    segment_parser_free(parser);
+    fuzz_require(is_valid == (err.text[0] == '\0'), "exactly a refused segment has a message");
+    fuzz_require(!is_valid || seen->revision == LAST, "a valid segment reaches its last revision");
+    return is_valid;
+}
+
+static void compare_splits(bool (*parse)(const char *, size_t, size_t, struct seen *), const char *bytes, size_t length)
+{
+    struct seen whole = {0}, split = {0};
+
+    fuzz_require(parse(bytes, length, length + 1, &whole) == parse(bytes, length, 1, &split) &&
+                     memcmp(&whole, &split, sizeof whole) == 0,
+                 "the result does not depend on how the input is split");
+}
+
+static void feed_watch(const char *bytes, size_t length) { compare_splits(parse_watch, bytes, length); }
+
+static void feed_segment(const char *bytes, size_t length) { compare_splits(parse_segment, bytes, length); }
+
+static void feed_name(const char *bytes, size_t length)
+{
+    char again[SEGMENT_NAME_BYTES];
+    struct segment_name name;
+    struct cluster_id cluster;
+
+    (void)length;
+    if (segment_name_read(bytes, &name))
+        segment_name_write(&name, again);
+    else if (segment_folder_read(bytes, &cluster))
+        segment_folder_write(cluster, again);
+    else
+        return;
+    fuzz_require(strcmp(again, bytes) == 0, "only generated names are accepted");
+}
+
+const struct fuzz_target fuzz_segment[] = {
+    {"watch", feed_watch, {"fuzz/corpus/segments"}, "watch"},
+    {"segment", feed_segment, {"fuzz/corpus/segments"}, "segment"},
+    {"segment name", feed_name, {"fuzz/corpus/segments"}, "name"},
+    {0},
+};
