@@ -172,7 +172,8 @@ def scaling(table, figure, bed, empty, keys, values):
     for number, (name, backup, out) in enumerate(sizes(bed, empty, keys, values)):
         peaks_mib, cpu_ms = zip(*(measure(backup.command(out)) for _ in range(3)))
         table.add(figure, f"fold of {name}: peak RSS", peaks_mib, "", max(peaks_mib), MEMORY_MIB, unit="MiB")
-        table.ratio(figure, f"fold of {name}, against a tenth: CPU", cpu_ms, tenth[number], 12, "ms")
+        # The lowest counts: the kernel's cost of growing its page cache varies by more than the fold's own time.
+        table.add(figure, f"fold of {name}, against a tenth: CPU", cpu_ms, tenth[number], min(cpu_ms) / min(tenth[number]), 12, unit="ms")
 
 
 def folds(table, fresh_bed, quick, figure="r"):

@@ -1,5 +1,6 @@
 """Snapshots that were rewound or folded, restored in a real etcd and compared with the original's keys at that revision."""
 import random
+import shutil
 import struct
 import subprocess
 
@@ -9,6 +10,7 @@ import snapshot_files
 from bed import client
 from bed.bed import USHER
 from bed.client import call, post
+from bed.process import wait_until
 from history_workload import EVERYTHING, UNKNOWN_TTL, State, Workload, assert_keys, assert_snapshot, b64, leases_of, restored, state_at
 
 BRANCH_CHILDREN = 123  # keys of 17 bytes in a page of 4096
@@ -66,6 +68,50 @@ def test_a_rewind_equals_the_original(bed):
 @pytest.mark.slow
 def test_a_rewind_equals_the_original_at_many_revisions(bed):
     check_random_revisions(bed, seed=2, requests=800, count=10)
+
+
+def fold(folder, revision):
+    out = folder.with_name(f"{folder.name}-{revision}.db")
+    done = write(f"file:{folder}", revision, out)
+    assert done.returncode == 0 and "segment" in done.stdout, done
+    return out
+
+
+def check_continuous_backup(bed, seed, requests, count):
+    """The last fold starts from the result of the first."""
+    def wait_for_upload(revision):
+        wait_until(lambda: any(int(path.name.split("-")[1]) >= revision for path in folder.glob("changes-*/*.gz")), f"revision {revision} is uploaded")
+    pod, = bed.grow(bed.set(1))
+    workload, folder, again = Workload(pod.client, seed), bed.folder / "backup", bed.folder / "again"
+    workload.run(requests // 2)
+    folder.mkdir()
+    pod.sidecar.kill()
+    pod.start_sidecar("--snapshot-every=6h", "--snapshot-changes=1s", f"--snapshot-to=file:{folder}")
+    wait_until(lambda: workload.run(1) and list(folder.glob("*.db")) and list(folder.glob("changes-*/*.gz")), "the backup starts", every=0.3)
+    first = workload.run(5) + 1
+    wait_for_upload(workload.run(requests // 2))
+    newest = workload.run(requests // 2)
+    deletes = [revision for revision in workload.delete_revisions if first < revision < newest]
+    states = [state_at(pod.client, revision) for revision in random.Random(seed).sample(range(first, newest), count) + deletes[-count:] + [newest]]
+    live = leases_of(pod.client)
+    wait_for_upload(newest)
+    pod.kill()
+    files = [fold(folder, state.revision) for state in states[:-1]]
+    base = max(folder.glob("*.db")).name.split("-")
+    shutil.copytree(folder, again, ignore=shutil.ignore_patterns("*.db"))
+    shutil.copy(files[0], again / "-".join([*base[:2], str(states[0].revision), base[3]]))
+    for number, (file, expected) in enumerate(zip([*files, fold(again, newest)], states)):
+        leases = assert_snapshot(bed, file, expected, workload.ttls, bump=bump_of(bed) if number % 2 else 0)
+        assert all(ttl == live.get(lease, ttl) for lease, ttl in leases.items())
+
+
+def test_a_snapshot_and_its_segments_equal_the_original(bed):
+    check_continuous_backup(bed, seed=8, requests=120, count=1)
+
+
+@pytest.mark.slow
+def test_a_snapshot_and_its_segments_equal_the_original_at_many_revisions(bed):
+    check_continuous_backup(bed, seed=9, requests=600, count=4)
 
 
 @pytest.mark.slow
