@@ -299,6 +299,19 @@ def test_large_values_after_small_ones(start):
             assert etcd.keys(prefix) == etcd.keys(prefix, revision)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("suffix", [lambda rng, number: b"%07d" % number,
+                                    lambda rng, number: b"tenant-%d/%s/%x" % (rng.randrange(300), b"long" * 10, number)], ids=["serial", "nested"])
+def test_pages_cover_narrow_ranges(start, suffix):
+    """etcd visits each key of a range, whatever the limit. Pages that all end with the prefix would visit each of these keys 60 times."""
+    etcd, rng, pages = start(proxy=True), random.Random(47), []
+    good = etcd.put({b"/app/" + suffix(rng, number): "" for number in range(60000)})
+    etcd.proxy.before = lambda path, body: b'"limit"' in body and pages.append(json.loads(body))
+    assert etcd.undelete("--prefix=/app/", f"--to-revision={good}")["identical"] == 60000
+    visited = sum(int(etcd.call("kv/range", page | {"count_only": True}).get("count", 0)) for page in pages)
+    assert len(pages) < 600 and visited < 15 * 60000
+
+
 def test_the_quota_is_not_exceeded(start):
     etcd = start(f"--quota-backend-bytes={3 << 20}")
     etcd.put({f"/app/{number:03}": "x" * 2100 for number in range(500)})
