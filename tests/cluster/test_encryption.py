@@ -15,7 +15,7 @@ import test_store_objects
 from bed.bed import USHER, etcd_binary
 from bed.client import call, encode, read_keys
 from bed.process import wait_until
-from bed.restore import Cluster, assert_replaced, deploy_fixture, nothing_changes, put  # noqa: F401
+from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, nothing_changes, put  # noqa: F401
 from s3_server import KEY, WRITER
 from snapshot_files import snapshot
 from test_rolled_back import programs_of
@@ -218,15 +218,39 @@ def test_schedule_retention_and_restore(bed, deploy, key, other):
         with nothing_changes(west):
             refused = west.exec(pod, "restore", location, "--yes", *flags)
         assert refused.returncode == 3 and b"--decryption-key" in refused.stderr, refused
-    newest = max(folder.iterdir())
-    done = west.exec(pod, "restore", "-", "--yes", "--decryption-key=-", stdin=key.text.encode() + newest.read_bytes())
-    assert done.returncode == 0, done
+    both = bed.folder / "both"
+    both.write_text(other.text + key.text)
+    assert west.kubectl.usher("restore", "--from", max(folder.iterdir()), "--decryption-key", both, "--yes").outcome == COMPLETE
     assert_replaced(old, [pod], has=["kept"], lacks=["later"])
     for path in filter(os.path.isfile, pod.folder.rglob("*")):
         assert key.private.encode() not in path.read_bytes(), path
 
     copy, = bed.grow(bed.set(1, "east", restore_from=location, decryption_key=key.file))
     assert "kept" in read_keys(copy.client)
+
+
+def test_a_continuous_backup_across_a_key_rotation(bed, key, other):
+    folder, written = bed.folder / "backups", bed.folder / "written.db"
+    folder.mkdir()
+    schedule = "--snapshot-every=1h", "--snapshot-changes=1s", f"--snapshot-to=file:{folder}"
+    pod, = bed.grow(bed.set(1))
+    pod.sidecar.kill()
+    pod.start_sidecar(*schedule, f"--snapshot-recipients={key.public}")
+    wait_until(lambda: list(folder.glob("*.db.gz.age")), "the first snapshot exists")
+
+    def ship(name):
+        revision = put(pod, name)
+        wait_until(lambda: list(folder.glob(f"changes-*/*-{revision:019}-*.gz.age")), f"{name} is in a segment")
+    ship("before-the-rotation")
+    pod.sidecar.kill()
+    pod.start_sidecar(*schedule, f"--snapshot-recipients={other.public}")
+    wait_until(lambda: pod.probe()[0] == 200, "the sidecar has restarted")
+    ship("after-the-rotation")
+    assert {path.suffix for path in folder.rglob("*") if path.is_file()} == {".age"}
+    write = "snapshot", f"file:{folder}", "--write", written, "--decryption-key=-"
+    assert result_of(*write, given=key.text.encode())["reason"] == "snapshot-key-wrong" and not written.exists()
+    assert result_of(*write, given=f"{key.private} {other.private}".encode())["code"] == 0
+    assert all(name in written.read_bytes() for name in (b"before-the-rotation", b"after-the-rotation"))
 
 
 @pytest.mark.slow  # building the older agent takes a minute
