@@ -112,7 +112,8 @@ def test_key_files_as_people_save_them(bed, check, key, other):
 def test_a_terminal_does_not_show_the_key(bed, key, is_interrupted):
     (bed.folder / "source").write_bytes(age(snapshot(), "-r", key.public))
     ours, theirs = pty.openpty()
-    with subprocess.Popen([USHER, "snapshot", bed.folder / "source", "--check", "--decryption-key=-"], env={}, stdin=theirs, stdout=theirs, stderr=theirs) as process:
+    command = [USHER, "snapshot", bed.folder / "source", "--check", "--decryption-key=-"]
+    with subprocess.Popen(command, env={}, stdin=theirs, stdout=theirs, stderr=theirs) as process:
         try:
             shown = os.read(ours, 4096)
             assert b"Private key" in shown
@@ -166,10 +167,11 @@ def test_with_tls_and_authentication(bed, s3, secret, key):  # noqa: F811
     pod, = tls_set(bed, authority, 1, credentials, user="root", password_file=secret)
     pod.start_and_wait()
     for number in range(9):
-        call(pod.client, "/v3/kv/put", {"key": encode(f"key-{number}"), "value": base64.b64encode(random.Random(number).randbytes(1_000_000)).decode()}, timeout=20)
+        value = base64.b64encode(random.Random(number).randbytes(1_000_000)).decode()
+        call(pod.client, "/v3/kv/put", {"key": encode(f"key-{number}"), "value": value}, timeout=20)
     put(pod, "precious")
     enable_auth(pod)
-    env = {f"USHER_{flag.upper().replace('-', '_')}": str(pod.flags[flag.replace("-", "_") if flag not in pod.flags else flag])
+    env = {f"USHER_{flag.upper().replace('-', '_')}": str(pod.flags[flag])
            for flag in ("endpoints", "cacert", "cert", "key", "user", "password-file")}
     env |= {**s3.env(WRITER), "USHER_SNAPSHOT_RECIPIENTS": key.public}
     saved = result_of("snapshot", BUCKET, env=env)
