@@ -134,7 +134,8 @@ def restored(bed, file, bump=0, version=None):
     version, ip, folder = version or bed.version, bed.address(231), bed.folder / f"restored-{next(restores)}"
     peer, address = f"http://{ip}:2380", f"{ip}:2379"
     member = [f"--data-dir={folder}", "--name=new", f"--initial-cluster=new={peer}", f"--initial-advertise-peer-urls={peer}"]
-    made = subprocess.run([etcd_binary(version, "etcdutl"), "snapshot", "restore", file, *member, *([f"--bump-revision={bump}", "--mark-compacted"] if bump else [])],
+    bumping = [f"--bump-revision={bump}", "--mark-compacted"] if bump else []
+    made = subprocess.run([etcd_binary(version, "etcdutl"), "snapshot", "restore", file, *member, *bumping],
                           env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, timeout=300)
     assert made.returncode == 0, made.stderr
     tls, client.TLS[:] = client.TLS[:], []

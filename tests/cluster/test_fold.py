@@ -25,6 +25,7 @@ def save(address, file):
 
 
 def write(source, revision, out):
+    out.unlink(missing_ok=True)
     return subprocess.run([USHER, "snapshot", source, f"--to-revision={revision}", f"--write={out}"], capture_output=True, text=True, timeout=300)
 
 
