@@ -150,7 +150,7 @@ print_changes_summary() {
     if [ "$first" -le "$last" ]; then say "Read revisions $first to $last."; else say "There is no change after revision $last."; fi
     [[ $first -le 2 || -n $history_source$has_first_revision ]] || say "etcd has compacted the earlier revisions. To read a backup, add --from LOCATION."
     [ -z "$deleted_at" ] ||
-        say "The largest delete is revision $deleted_at. To undo it, run \`kubectl usher undelete\` with --to-revision $((deleted_at - 1))."
+        say "The largest delete is revision $deleted_at. If that is the mistake, run \`kubectl usher undelete\` with --to-revision $((deleted_at - 1))."
 }
 
 undelete_command() {
