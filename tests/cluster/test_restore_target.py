@@ -122,7 +122,8 @@ def test_all_volumes_are_lost(bed, deploy, s3):  # noqa: F811
     (bed.folder / "password").write_text("a new one")
     client.ROOT_PASSWORD[:] = ["a new one"]
     west.replace_volumes(*west.pods)
-    wait_until(lambda: f"restore --from {west.location} " in (west.pods[0].folder / "sidecar.log").read_text(), "the log advises the location, not a snapshot", 120)
+    log = west.pods[0].folder / "sidecar.log"
+    wait_until(lambda: f"restore --from {west.location} " in log.read_text(), "the log advises the location, not a snapshot", 120)
     flags = OPTION, f"--decryption-key={right}"
     with nothing_changes(west):
         assert restore(west, OPTION) == (3, "snapshot-key-missing")

@@ -52,9 +52,12 @@ class History:
     def changes(self, revision):
         old, new = self.states[revision - 1].keys, self.states[revision].keys
         deletes = [field(5, field(1, key) + field(3, revision)) for key in sorted(old.keys() - new.keys())]
-        return deletes + [(field(6, put.lease) + field(7, self.ttls[put.lease]) if put.lease else b"") +
-                          field(4, field(1, key) + field(2, put.create_revision) + field(3, revision) + field(4, put.version) + field(5, put.value) + field(6, put.lease))
-                          for key, put in new.items() if put.mod_revision == revision]
+        return deletes + [self.put(key, record) for key, record in new.items() if record.mod_revision == revision]
+
+    def put(self, key, record):
+        lease = field(6, record.lease) + field(7, self.ttls[record.lease]) if record.lease else b""
+        values = key, record.create_revision, record.mod_revision, record.version, record.value, record.lease
+        return lease + field(4, b"".join(field(number, value) for number, value in enumerate(values, 1)))
 
     def segment(self, first, last, cluster, delay):
         revisions = {revision: self.changes(revision) for revision in range(first, last + 1)}
@@ -280,7 +283,9 @@ def test_many_segments_fit_into_the_agents_memory(location):
     """Only the names are read of those before the snapshot."""
     segments = location.fill()
     for number in range(300_000):
-        os.link(segments[11 + 10 * (number % 5)], segments[11].with_name(f"{2:019}-{3:019}-{START - datetime.timedelta(seconds=number):%Y%m%dT%H%M%SZ}.gz"))
+        name = f"{2:019}-{3:019}-{START - datetime.timedelta(seconds=number):%Y%m%dT%H%M%SZ}.gz"
+        os.link(segments[11 + 10 * (number % 5)], segments[11].with_name(name))  # a file has at most 65,000 links
     command = subprocess.Popen([USHER, "snapshot", location.text, f"--write={location.out}"])
     _, status, usage = os.wait4(command.pid, 0)
+    print(f"{usage.ru_maxrss} kB, {usage.ru_utime + usage.ru_stime:.1f} s of CPU")
     assert status == 0 and usage.ru_maxrss < 64 * 1024

@@ -154,8 +154,8 @@ uint64_t timeline_reach(const struct timeline *timeline, struct cluster_id clust
     struct timeline_chain chain = {.cluster = cluster, .reached = revision};
 
     while (timeline_chain_next(timeline, &chain) != NULL)
-        continue;
-    return chain.reached;
+        revision = chain.reached;
+    return revision;
 }
 
 uint64_t timeline_run_start(const struct timeline *timeline, struct cluster_id cluster, uint64_t revision)
