@@ -59,7 +59,7 @@ static void add_ranges(const struct backup *backup, struct usher_error *err)
         usher_error_seen(err, " no revision: it has no snapshot");
 }
 
-/* Only a command can take a target. */
+/* Neither --restore-from nor --check takes a target. */
 static void advise_target(const struct backup *backup, uint64_t revision, struct usher_error *err)
 {
     char location[STORE_TEXT_BYTES];
@@ -70,6 +70,10 @@ static void advise_target(const struct backup *backup, uint64_t revision, struct
                          "run `etcd-usher snapshot %s --to-revision=%" PRIu64 " --write=NAME.db`, copy that file to "
                          "the location, and set --restore-from (chart: restore.from) to its full name",
                          location, revision);
+    else if (backup->path[0] == '\0') /* `snapshot --check` */
+        usher_error_next(
+            err, "restore with --to-revision=%" PRIu64 ". If the cluster still runs, take a snapshot now instead",
+            revision);
     else
         usher_error_next(err, "use --to-revision=%" PRIu64, revision);
 }

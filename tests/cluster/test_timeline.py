@@ -174,7 +174,8 @@ def test_a_gap_is_refused_and_names_the_last_revision(location, damage):
     for flags in (), ("--to-revision=31",), (before(55),), (before(35),):
         reason, message = location.refusal(*flags)
         assert reason == "backup-gap" and "--to-revision=30" in message, message
-    assert location.ask("--check")["reason"] == "backup-gap"
+    checked = location.ask("--check")
+    assert checked["reason"] == "backup-gap" and "take a snapshot" in checked["message"]
     assert location.write("--to-revision=30")["revision"] == 30
 
 
