@@ -49,6 +49,11 @@ static void interval_and_location_are_validated(void **state)
         {{"--snapshot-every=10ms", "--snapshot-to=file:/snapshots"}, "off, or a duration such as 6h", 0},
         {{"--snapshot-every=6h", "--snapshot-to=/snapshots"}, "s3://BUCKET/PREFIX or file:/DIR", 0},
         {{"--snapshot-every=6h", "--snapshot-to=file:/snapshots/one.db"}, "without a file name", 0},
+        {{"--snapshot-changes=10s"}, "--snapshot-changes needs --snapshot-every", 0},
+        {{"--snapshot-changes=off"}, NULL, 0},
+        {{"--snapshot-changes=10"}, "a duration from 1s to 1h", 0},
+        {{"--snapshot-changes=100ms"}, "a duration from 1s to 1h", 0},
+        {{"--snapshot-recipients=age1short"}, "--snapshot-recipients", 0},
     };
     char *const nothing[] = {NULL};
 
