@@ -164,7 +164,8 @@ def assert_survives_maintenance(address):
     records = state_at(address).keys
     keys = sorted(records, key=lambda key: records[key].mod_revision)
     left = {*keys, b"maintenance"}
-    for doomed in keys[-3:], keys[:3], keys[len(keys) // 2:][:100]:
+    # One key first: more tombstones would split the last leaf, and so repair a branch that has one child.
+    for doomed in keys[-1:], keys[:3], keys[len(keys) // 2:][:100]:
         call(address, "/v3/kv/txn", {"success": [{"request_delete_range": {"key": b64(key)}} for key in doomed]}, TIMEOUT_S)
         compact_after_a_put(address)
         left -= set(doomed) - {b"maintenance"}
