@@ -17,14 +17,17 @@ from measure import Table  # noqa: E402
 import crowd  # noqa: E402
 import disks  # noqa: E402
 import distance  # noqa: E402
+import folds  # noqa: E402
 import image  # noqa: E402
 import moves  # noqa: E402
 import probes  # noqa: E402
 import restarts  # noqa: E402
 import restores  # noqa: E402
+import shipping  # noqa: E402
 import shrink  # noqa: E402
 import snapshots  # noqa: E402
 import starts  # noqa: E402
+import undelete  # noqa: E402
 
 
 @contextlib.contextmanager
@@ -92,10 +95,20 @@ def bench_restarts(table, wanted, quick):
         restarts.with_one_down(table, fresh_bed, 1 if quick else 3)
 
 
+def bench_history(table, wanted, quick):
+    if "r" in wanted:
+        folds.folds(table, fresh_bed, quick)
+    if "s" in wanted:
+        shipping.shipping(table, fresh_bed, "s", 2 if quick else 5)
+    if "t" in wanted:
+        with fresh_bed("3.6") as bed:
+            undelete.measure(table, bed, "t", 10_000 if quick else 100_000)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true")
-    parser.add_argument("--only", default="a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q")
+    parser.add_argument("--only", default="a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t")
     parser.add_argument("--restore-megabytes", type=int, help="the data size of figure p (default: 1000; with --quick, 50)")
     options = parser.parse_args()
     wanted, table, bare = set(options.only.split(",")), Table(), build_bare()
@@ -119,6 +132,7 @@ def main():
         restores.interruption(table, fresh_bed, options.restore_megabytes or (50 if options.quick else 1000))
     if "q" in wanted:
         disks.slow_leader(table, fresh_bed)
+    bench_history(table, wanted, options.quick)
     table.show()
     (ROOT / "build/bench.json").write_text(json.dumps(table.rows, indent=1) + "\n")
 
