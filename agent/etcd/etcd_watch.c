@@ -1,15 +1,20 @@
 #include "usher/etcd/etcd_watch.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
 
 #include "client_parts.h"
 
 enum { TICK_MS = 200, CREATE_MS = 30 * 1000 /* etcd confirms a watch before it reads any history */ };
 
+/* etcd sends one message for each write. Reading a trickle in batches saves most of the client's wake-ups. */
+enum { BATCH_MS = 25, BULK_BYTES = 32 * 1024 };
+
 struct watch {
     struct watch_stream stream;
-    bool is_over; /* stream.end and err are final */
+    size_t read_bytes; /* in the last step */
+    bool is_over;      /* stream.end and err are final */
     enum etcd_refusal refusal;
     struct usher_error *err;
 };
@@ -18,6 +23,7 @@ static bool take_piece(void *tag, const char *piece, size_t bytes)
 {
     struct watch *watch = tag;
 
+    watch->read_bytes += bytes;
     watch->is_over = watch->is_over ||
                      !watch_stream_add(&watch->stream, (struct byte_view){(const uint8_t *)piece, bytes}, watch->err);
     return !watch->is_over;
@@ -38,6 +44,17 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
                     reply->outcome == HTTP_ANSWERED ? message : reply->problem);
 }
 
+/* Returns true once the transfer has ended. */
+static bool step(struct http_batch *batch, struct watch *watch)
+{
+    bool is_idle = watch->read_bytes == 0 && !watch->is_over;
+
+    if (!is_idle && !watch->is_over && watch->read_bytes < BULK_BYTES)
+        (void)poll(NULL, 0, BATCH_MS);
+    watch->read_bytes = 0;
+    return http_batch_step(batch, deadline_in_ms(is_idle ? TICK_MS : 0));
+}
+
 static void run(struct etcd_client *client, const char *address, struct deadline deadline, struct watch *watch)
 {
     const struct watch_request *request = watch->stream.request;
@@ -56,7 +73,7 @@ static void run(struct etcd_client *client, const char *address, struct deadline
     http.tag = watch;
     http.is_grpc_first = true;
     http_batch_add(batch, &http);
-    while (!http_batch_step(batch, deadline_in_ms(watch->is_over ? 0 : TICK_MS))) {
+    while (!step(batch, watch)) {
         if (!watch->is_over && !watch->stream.is_created && deadline_is_over(created_by))
             usher_error_set(watch->err, "etcd did not confirm the watch within %d s", CREATE_MS / 1000);
         else if (!watch->is_over && request->on_tick(request->sink.self))

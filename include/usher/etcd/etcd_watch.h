@@ -15,7 +15,7 @@ struct watch_request {
     struct change_sink sink;   /* `take_lease` is not called, and `time_ms` is 0 */
     /* These two get sink.self, and return false to end the watch. */
     bool (*on_revision)(void *self, uint64_t revision); /* all changes of this revision were delivered */
-    bool (*on_tick)(void *self);                        /* a few times a second, also within a revision */
+    bool (*on_tick)(void *self);                        /* at least every 200 ms, also within a revision */
 };
 
 enum watch_end {
