@@ -5,11 +5,13 @@ import contextlib
 import json
 import os
 import re
+import signal
 import socket
 import subprocess
 import sys
 import threading
 import time
+from pathlib import Path
 
 CONNECTIONS, WRITES_A_SECOND, VALUE_BYTES, INTERVAL_S = 20, 1000, 256, 10
 HEARTBEAT_MS = 100  # a shorter delay is no stall
@@ -99,6 +101,16 @@ def latencies(pods, seconds):
     return [took_ms for _, took_ms, _ in writes]
 
 
+def kill_agent(pod):
+    """The children go first: when only the sidecar dies, the shipper still uploads what it has."""
+    pid = pod.sidecar.popen.pid
+    pod.sidecar.signal(signal.SIGSTOP)
+    for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+        os.kill(int(child), signal.SIGKILL)
+    pod.sidecar.signal(signal.SIGKILL)
+    pod.sidecar.wait(10)
+
+
 def kill_the_shipper(pods):
     """Returns the writes' latencies, and the number of gaps."""
     victim = await_shipper(pods)
@@ -106,7 +118,7 @@ def kill_the_shipper(pods):
     before = sum(changes(pod)["gaps"] for pod in others)
     with loading(pods, 2 * INTERVAL_S) as writes:
         time.sleep(INTERVAL_S)
-        victim.sidecar.kill()
+        kill_agent(victim)
     await_shipper(others)
     victim.start_sidecar()
     return [took_ms for _, took_ms, _ in writes], sum(changes(pod)["gaps"] for pod in others) - before
@@ -118,6 +130,8 @@ def lose_all_volumes(bed, pods, s3):
     with loading(pods, 10 * INTERVAL_S) as writes:
         time.sleep(2.9 * INTERVAL_S)
         lost_at = time.time()
+        for pod in pods:
+            kill_agent(pod)
         for pod in pods:
             pod.kill()
     for pod in pods:

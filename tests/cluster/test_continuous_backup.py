@@ -294,14 +294,17 @@ def test_large_values_and_one_large_delete_fit_in_memory(bed, s3):
         call(pod.client, "/v3/kv/txn", {"success": [{"request_put": {"key": b64(b"/many/%032d" % number)}} for number in range(first, first + 10_000)]}, 120)
     for number in range(30):
         call(pod.client, "/v3/kv/put", {"key": b64(b"large-%d" % (number % 3)), "value": base64.b64encode(os.urandom(1_500_000)).decode()}, 120)
-    deleted = call(pod.client, "/v3/kv/deleterange", {"key": b64(b"/many/"), "range_end": b64(b"/many0")}, 300)
-    assert int(deleted["deleted"]) == keys
-    wait_until(lambda: changes(pod).get("uploaded_revision", 0) >= int(deleted["header"]["revision"]), "the delete is uploaded", 600)
+    revision = put(pod, "before") + 1
+    unless_refused(lambda: call(pod.client, "/v3/kv/deleterange", {"key": b64(b"/many/"), "range_end": b64(b"/many0")}, 300))  # applied even if it times out
+    wait_until(lambda: changes(pod).get("uploaded_revision", 0) >= revision, "the delete is uploaded", 600)
     is_done.set()
     print(f"peak: {max(samples)[0]:.1f} MiB")
     assert max(samples)[0] < 64 and any(count == 2 for _, count in samples)
     assert total([pod], "gaps") == 0
-    assert_restorable(bed, s3, pod)
+    pod.sidecar.stop()
+    for name in sorted(snapshots(s3))[1:]:  # so that all segments are read
+        del s3.objects["backups"][name]
+    assert_snapshot(bed, write_out(bed, s3), state_at(pod.client, revision))
 
 
 @pytest.mark.slow
@@ -309,7 +312,7 @@ def test_encrypted_segments(bed, s3):
     key = bed.folder / "age.key"
     subprocess.run(["age-keygen", "-o", key], capture_output=True, check=True, timeout=60)
     pod, = secure_pods(bed, s3, 1)
-    pod.env_extra["USHER_SNAPSHOT_RECIPIENTS"] = subprocess.run(["age-keygen", "-y", key], capture_output=True, text=True, check=True, timeout=60).stdout.strip()
+    pod.env_extra["USHER_SNAPSHOT_RECIPIENTS"] = subprocess.check_output(["age-keygen", "-y", key], text=True, timeout=60).strip()
     start(bed, [pod])
     await_backup([pod], Workload(pod.client, seed=2).run(30))
     assert all(name.endswith(".gz.age") for name in list(s3.objects["backups"])) and len(snapshots(s3)) < len(s3.objects["backups"])
@@ -350,8 +353,10 @@ def test_each_site_has_its_own_backup(bed, s3):
         sites[pod.start_and_wait()] = location
     for pod in sites:
         await_backup([pod])
+    call(west.client, "/v3/lease/grant", {"ID": 7, "TTL": 3600})  # these agents read it through the JSON gateway
+    call(west.client, "/v3/kv/put", {"key": b64(b"leased"), "lease": 7})
     for pod, location in sites.items():
-        assert_restorable(bed, s3, await_backup([pod]), location=f"file:{bed.folder / location}")
+        assert assert_restorable(bed, s3, await_backup([pod]), location=f"file:{bed.folder / location}") == {7: 3600}
 
 
 @pytest.mark.slow

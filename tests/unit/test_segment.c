@@ -52,7 +52,7 @@ static struct byte_view read_sample(const char *name)
     static struct bounded_text text = {.max_bytes = 4096};
     char path[1024];
 
-    snprintf(path, sizeof path, "%s/fuzz/corpus/segments/%s", USHER_TESTS_DIR, name);
+    snprintf(path, sizeof path, "%s/fuzz/corpus/segments/%s.bin", USHER_TESTS_DIR, name);
     bounded_text_reset(&text);
     assert_int_equal(text_file_read(path, 4096, &text, &err), TEXT_FILE_READ);
     return (struct byte_view){(const uint8_t *)text.data, text.length_bytes};

@@ -48,7 +48,7 @@ static void healthy(void)
     iteration->quorum_read_at_ms = now_ms - 300;
     iteration->list_read_at_ms = now_ms - 400;
     sidecar.report.is_reached = true;
-    sidecar.usher.counters = (struct usher_counters){601, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 0, 0};
+    sidecar.usher.counters = (struct usher_counters){601, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 0, 0, 0, 0};
     for (size_t i = 0; i < sidecar.usher.view.endpoint_count; i++) {
         struct endpoint_view *endpoint = &sidecar.usher.view.endpoints[i];
         snprintf(endpoint->version, sizeof endpoint->version, "3.6.99");

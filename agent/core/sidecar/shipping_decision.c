@@ -10,7 +10,7 @@ enum {
     /* The pause between unscheduled snapshots, in intervals and at most. Each reads the whole database. */
     GAP_PAUSE_INTERVALS = 6,
     AUTH_PAUSE_INTERVALS = 30,
-    PAUSE_MAX_MS = 5 * 60 * 1000,
+    PAUSE_MAX_MS = 5 * 60 * 1000, /* an operator's patience */
     INITIAL_AUTH_REVISION = 1,
 };
 
