@@ -150,10 +150,11 @@ static void suggest_undelete(const struct admin_command *admin, const struct cha
 
     admin_print(admin, "The largest delete: %" PRIu64 " %s deleted at revision %" PRIu64 ".", deleted->deletes,
                 deleted->deletes == 1 ? "key was" : "keys were", deleted->revision);
-    admin_print(admin,
-                "To see what undoing it would write: etcd-usher undelete %s%s --to-revision=%" PRIu64 "%s%s --dry-run",
-                is_operand ? "" : "--prefix=", key_text(deleted->prefix, bytes, key), deleted->revision - 1,
-                from[0] != '\0' ? " --from=" : "", from[0] != '\0' ? key_text(from, strlen(from), source) : "");
+    admin_print(
+        admin, "To see what undoing it would write: etcd-usher undelete %s%s --to-revision=%" PRIu64 "%s%s%s --dry-run",
+        is_operand ? "" : "--prefix=", key_text(deleted->prefix, bytes, key), deleted->revision - 1,
+        from[0] != '\0' ? " --from=" : "", from[0] != '\0' ? key_text(from, strlen(from), source) : "",
+        admin->settings->encoding.key_file[0] != '\0' ? " --decryption-key=FILE" : "");
 }
 
 static void print_summary(const struct listing *listing)
@@ -168,9 +169,19 @@ static void print_summary(const struct listing *listing)
                     listing->first, listing->last, list->revision_count);
     else
         admin_print(admin, "There is no change after revision %" PRIu64 ".", listing->last);
+    if (list->revision_count == 0 &&
+        (admin->settings->operand_count > 0 || strchr(admin->settings->prefix, '*') != NULL))
+        admin_print(admin,
+                    "KEY is one exact key, and * is no wildcard. For the keys under a prefix, use --prefix=PREFIX.");
     if (listing->compacted > 0 && admin->settings->history.from_revision == 0)
         admin_print(admin, "etcd has compacted the earlier revisions. To read a backup, add --from=%s.",
                     backup_location(admin->settings));
+    else if (listing->first > EMPTY_REVISION + 1 && admin->settings->history.from_revision == 0)
+        admin_print(admin,
+                    "This history begins at revision %" PRIu64
+                    ". Older files of a backup location may have earlier ones: add --to-revision with a revision from "
+                    "`etcd-usher snapshot LOCATION --list`.",
+                    listing->first);
     if (list->largest_delete.deletes > 0)
         suggest_undelete(admin, &list->largest_delete);
 }
@@ -192,7 +203,10 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     admin_redirect_progress(admin, false);
     is_listed = scratch_open(admin->settings, &listing.scratch, err);
     if (is_listed) {
-        is_listed = list_changes(&listing, err) && changes_list_end(&listing.list, err);
+        struct usher_error ignored;
+        is_listed = list_changes(&listing, err);
+        /* What was read before a gap may be the delete that the user is looking for. */
+        is_listed = changes_list_end(&listing.list, is_listed ? err : &ignored) && is_listed;
         scratch_close(&listing.scratch);
     }
     if (!is_listed) {

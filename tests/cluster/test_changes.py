@@ -85,3 +85,25 @@ def test_revisions_outside_the_history_are_refused(start):
     assert "future" in changes(etcd, f"--from-revision={last + 1}", code=3).stderr
     assert "--from=" in changes(etcd, "--to-time=2026-01-31T23:59:00Z", code=2).stderr
     changes(etcd, "--from-revision=9", "--to-revision=3", code=2)
+
+
+def test_a_delete_in_an_older_snapshot_is_not_hidden(start, bed):
+    """The newer snapshot is compacted past the delete, and no file has the revision between the two."""
+    etcd, folder = start(), bed.folder / "backups"
+    folder.mkdir()
+
+    def back_up():
+        subprocess.run([USHER, "snapshot", f"file:{folder}", *etcd.flags], check=True, capture_output=True, timeout=60)
+    etcd.put(numbered(3))
+    deleted = etcd.delete(b"/app/")
+    back_up()
+    etcd.put({"/other": "1"})
+    etcd.compact()
+    etcd.put({"/other": "2"})
+    back_up()
+    words = ["--prefix=/app/", f"--from=file:{folder}"]
+    assert "add --to-revision" in changes(etcd, *words).stdout
+    assert f"deleted at revision {deleted}" in changes(etcd, *words, f"--to-revision={deleted}").stdout
+    lines, result = listed(etcd, *words, "--from-revision=2", code=3)
+    assert (lines[-1]["revision"], lines[-1]["deletes"], result["ok"]) == (deleted, 3, False)
+    assert "--prefix" in changes(etcd, "/app/").stdout
