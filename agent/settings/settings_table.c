@@ -361,7 +361,7 @@ const struct setting settings_table[] = {
     {"log-format", {NULL}, ENUM(log_format, log_formats), NULL, "FORMAT", FOR_ALL},
     {"log-level", {NULL}, ENUM(log_level, log_levels), "info", "LEVEL", FOR_ALL},
     {"output", {NULL}, ENUM(output, output_formats), NULL, "FORMAT", FOR_REPORT},
-    {"snapshot-every", {NULL}, CUSTOM(set_snapshot_every), NULL, "DURATION", FOR_SIDECAR},
+    {"snapshot-every", {NULL}, CUSTOM(set_snapshot_every), NULL, "DURATION", FOR_SIDECAR | FOR_SNAPSHOT},
     {"snapshot-to", {NULL}, CUSTOM(set_snapshot_to), NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE | FOR_HISTORY},
     {"snapshot-changes", {NULL}, CUSTOM(set_snapshot_changes), NULL, "DURATION", FOR_SIDECAR | FOR_SNAPSHOT},
     {"snapshot-compress", {NULL}, SWITCH(encoding.compresses), "false", NULL, FOR_SIDECAR | FOR_SNAPSHOT},

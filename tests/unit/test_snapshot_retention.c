@@ -28,9 +28,12 @@ struct row {
 static struct set_record record;
 static bool is_space_short; /* initially true, which leaves only the hold of the last snapshot */
 
+static int64_t every_s;
+
 static int set_up(void **state)
 {
     (void)state;
+    every_s = 0;
     is_space_short = true;
     record =
         (struct set_record){.state = RECORD_CLUSTER, .cluster = {'c'}, .replaced_count = 2, .replaced = {{'a'}, {'b'}}};
@@ -42,7 +45,8 @@ static void check_at(const struct row *row, uint64_t verified_time)
     struct snapshot_retention retention = {.keep = row->keep,
                                            .verified = {FIRST_TIME + 90000, 1000, {'c'}, SNAPSHOT_PLAIN},
                                            .record = &record,
-                                           .is_space_short = is_space_short};
+                                           .is_space_short = is_space_short,
+                                           .every_s = every_s};
     struct snapshot_name names[NAMES_MAX] = {0};
     size_t count = strlen(row->series);
     char actual[NAMES_MAX + 1] = "";
@@ -130,6 +134,18 @@ static void all_snapshots_from_before_a_restore_stay_for_a_day(void **state)
     snprintf(record.claim.time, sizeof record.claim.time, "2028-03-09T10:00:00Z");
     check_at(&kept, 20280310095959);
     check_at(&aged, 20280310100000);
+}
+
+static void unscheduled_snapshots_do_not_shorten_the_history(void **state)
+{
+    (void)state;
+    every_s = 3600;
+    is_space_short = false;
+    check(&(struct row){"only scheduled ones", "cccC", {0}, 2, "xx.."});
+    every_s = 3 * 3600;
+    check(&(struct row){"two unscheduled ones in each interval", "ccccccC", {0}, 2, "xx....."});
+    is_space_short = true;
+    check(&(struct row){"the volume is nearly full", "ccccccC", {0}, 2, "xxxxx.."});
 }
 
 static void the_hold_expires_after_seven_days(void **state)
@@ -269,6 +285,7 @@ int main(void)
         cmocka_unit_test_setup(the_newest_snapshots_of_a_cluster_are_kept, set_up),
         cmocka_unit_test_setup(the_last_snapshot_of_a_replaced_cluster_is_held, set_up),
         cmocka_unit_test_setup(all_snapshots_from_before_a_restore_stay_for_a_day, set_up),
+        cmocka_unit_test_setup(unscheduled_snapshots_do_not_shorten_the_history, set_up),
         cmocka_unit_test_setup(the_hold_expires_after_seven_days, set_up),
         cmocka_unit_test_setup(nothing_is_held_if_the_restore_had_all_writes, set_up),
         cmocka_unit_test_setup(an_empty_cluster_does_not_follow_another_clusters_backups, set_up),

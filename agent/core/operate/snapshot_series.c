@@ -186,6 +186,16 @@ static bool supersedes(const struct snapshot_retention *retention, const struct 
            (is_current(retention, later->cluster) || was_replaced(retention, later->cluster));
 }
 
+/* Unscheduled snapshots must not shorten the history that `keep` scheduled ones would give. Half an interval absorbs
+ * the schedule's delays. */
+static bool is_in_window(const struct snapshot_retention *retention, const struct snapshot_name *name)
+{
+    int64_t window_s = retention->every_s * (int64_t)retention->keep - retention->every_s / 2;
+
+    return retention->every_s > 0 && !retention->is_space_short && is_current(retention, name->cluster) &&
+           seconds_of(retention->verified.time) - seconds_of(name->time) < window_s;
+}
+
 static bool has_aged_out(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
                          size_t at, const struct held *held)
 {
@@ -193,7 +203,8 @@ static bool has_aged_out(const struct snapshot_retention *retention, const struc
 
     /* Keep any snapshot that is later than the verified one, or that holds more of its cluster's writes. */
     if (snapshot_name_compare(&names[at], &retention->verified) >= 0 ||
-        !supersedes(retention, &retention->verified, &names[at]) || is_in_grace(retention, &names[at]))
+        !supersedes(retention, &retention->verified, &names[at]) || is_in_grace(retention, &names[at]) ||
+        is_in_window(retention, &names[at]))
         return false;
     for (size_t i = 0; i < held->count; i++) {
         if (held->at[i] == at)

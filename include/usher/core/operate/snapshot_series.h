@@ -66,8 +66,10 @@ struct snapshot_retention {
     /* names the clusters that a restore replaced; NULL, unread or of another cluster = none */
     const struct set_record *record;
     bool is_space_short; /* the next snapshot does not fit unless one is deleted */
-    uint64_t
-        last_changes[FORGOTTEN_MAX]; /* the highest revision in the segments of each of record->replaced; 0 = none */
+    /* The interval of the scheduled snapshots, if continuous backup adds unscheduled ones; else 0. */
+    int64_t every_s;
+    /* The highest revision in the segments of each of record->replaced; 0 = none. */
+    uint64_t last_changes[FORGOTTEN_MAX];
 };
 
 /* Sets out_deletes[i] for each of `names`, which are sorted by snapshot_name_compare().
@@ -78,9 +80,10 @@ struct snapshot_retention {
  *  - snapshots of any other cluster;
  *  - all snapshots of the replaced clusters, for RETENTION_GRACE_S after the last restore, so that another one can be
  *    chosen. They stay in addition to `keep`, unless that would stop the backups (is_space_short);
+ *  - with `every_s`, the snapshots of the time that `keep` scheduled ones cover, unless is_space_short;
  *  - the last snapshot of a replaced cluster, for RETENTION_HOLD_S, unless the restore is known to have included its
- * writes and those in its cluster's segments. It counts toward `keep`, so that a volume sized for `keep` snapshots does
- * not fill up. */
+ *    writes and those in its cluster's segments. It counts toward `keep`, so that a volume sized for `keep` snapshots
+ *    does not fill up. */
 void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names,
                                size_t count, bool *out_deletes);
 /* Returns the lowest revision among the snapshots of `cluster` that stay; UINT64_MAX if none does. A segment that ends
