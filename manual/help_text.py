@@ -57,11 +57,13 @@ def flags_of(program: str, command: str) -> list[Flag]:
 
 
 def all_flags(program: str) -> list[Flag]:
-    """Each flag that has a variable, with all commands that accept it. Its group is the shared one, if any command lists it there."""
+    """Each flag of the commands that take settings, with all commands that accept it. Its group is the shared one, if any command lists it there."""
     flags: dict[str, Flag] = {}
     for command in commands_of(program):
-        for flag in flags_of(program, command.name):
-            if flag.variables or flag.name in flags:
+        accepted = flags_of(program, command.name)
+        takes_settings = any(flag.variables for flag in accepted)
+        for flag in accepted:
+            if takes_settings or flag.name in flags:
                 known = flags.setdefault(flag.name, flag)
                 known.commands.append(command.name)
                 known.group = flag.group if known.group == OWN_FLAGS else known.group

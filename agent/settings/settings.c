@@ -43,6 +43,18 @@ bool setting_is_for(enum settings_command command, const struct setting *setting
     return (setting->commands & commands[command].rows) != 0;
 }
 
+/* These are meant for one run. As variables of a pod they would change every backup, restore or undelete. */
+bool setting_has_variable(const struct setting *setting)
+{
+    static const char *const flags_only[] = {"to-revision", "to-time",   "from-revision", "from",
+                                             "write",       "overwrite", "keys"};
+
+    for (size_t i = 0; i < sizeof flags_only / sizeof flags_only[0]; i++)
+        if (strcmp(setting->flag, flags_only[i]) == 0)
+            return false;
+    return true;
+}
+
 const char *spelling_at(size_t i)
 {
     return i < SETTING_COUNT ? settings_table[i].flag : setting_alias(&settings_table[i - SETTING_COUNT]);
@@ -389,8 +401,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
         /* In a pod, `restore` inherits the variable that was meant for the first bootstrap. */
         if (command == SETTINGS_FOR_RESTORE && row_is(i, "reset-root-password"))
             value = values[i];
-        /* These are meant for one run. As variables of a pod they would change every backup and restore. */
-        if (row_is(i, "to-revision") || row_is(i, "to-time") || row_is(i, "write"))
+        if (!setting_has_variable(&settings_table[i]))
             value = values[i];
         if (value == NULL)
             value = settings_table[i].fallback;

@@ -201,10 +201,12 @@ static void print_spelling(FILE *to, const struct setting *setting, const char *
     snprintf(text, sizeof text, "%s", help);
     if (flag == setting->flag && setting->fallback != NULL && setting->value_name != NULL)
         text_append(text, sizeof text, " ", "(default: %s)", setting->fallback);
-    text_append(text, sizeof text, " ", "[%s", variable);
-    for (size_t i = 0; i < 2 && setting->variables[i] != NULL; i++)
-        text_append(text, sizeof text, ", ", "%s", setting->variables[i]);
-    text_append(text, sizeof text, "", "]");
+    if (setting_has_variable(setting)) {
+        text_append(text, sizeof text, " ", "[%s", variable);
+        for (size_t i = 0; i < 2 && setting->variables[i] != NULL; i++)
+            text_append(text, sizeof text, ", ", "%s", setting->variables[i]);
+        text_append(text, sizeof text, "", "]");
+    }
     fprintf(to, "  %-*s  ", width, term);
     help_print_wrapped(to, text, (size_t)width + 4);
 }

@@ -80,7 +80,7 @@ bool setting_value_parse(const struct setting_value *value, const char *text, st
 
 struct setting {
     const char *flag;
-    const char *variables[2]; /* in addition to USHER_<FLAG>, which every setting has */
+    const char *variables[2]; /* in addition to USHER_<FLAG>; see setting_has_variable() */
     struct setting_value value;
     const char *fallback;   /* the default, parsed like any other value; NULL = none */
     const char *value_name; /* NULL: a switch */
@@ -89,6 +89,8 @@ struct setting {
 
 enum { SETTING_COUNT = 111 };
 extern const struct setting settings_table[SETTING_COUNT];
+/* False if only its flag sets it. */
+bool setting_has_variable(const struct setting *setting);
 /* The older spelling of the flag, which also has its USHER_ variable; NULL = none. */
 const char *setting_alias(const struct setting *setting);
 /* Spelling i is the flag of row i, and spelling SETTING_COUNT + i is its alias, or NULL. */
