@@ -6,52 +6,12 @@
 
 #include "history_source.h"
 #include "undelete_parts.h"
-#include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/key_text.h"
 
-enum { LISTED_KEYS = 10 /* for each verdict, in the table */, QUOTA_READ_MS = 5000 };
-
-static const struct {
-    const char *name, *meaning;
-} verdicts[UNDELETE_VERDICTS] = {
-    [UNDELETE_CREATE] = {"create", "to recreate"},
-    [UNDELETE_OVERWRITE] = {"overwrite", "to overwrite"},
-    [UNDELETE_IDENTICAL] = {"identical", "already as in the source"},
-    [UNDELETE_EXISTS] = {"exists", "skipped: exists with another value or lease (--overwrite resets it)"},
-    [UNDELETE_LEASE_EXPIRED] = {"lease-expired", "skipped: its lease has expired or was revoked"},
-    [UNDELETE_AGENT_KEY] = {"agent-key",
-                            "skipped: belongs to etcd-usher (--prefix=" UNDELETE_AGENT_PREFIX " selects it)"},
-    [UNDELETE_CHANGED] = {"changed", "skipped: a client changed it after the plan was made"},
-    [UNDELETE_TOO_LARGE] = {"too-large", "skipped: exceeds etcd's --max-request-bytes"},
-};
-
-bool undelete_refuse(struct undelete *run, enum reason reason, struct usher_error *err)
-{
-    run->reason = reason;
-    usher_error_reason(err, reason);
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
-}
+enum { QUOTA_READ_MS = 5000 };
 
 /* --- Output --- */
-void undelete_list(struct undelete *run, enum undelete_verdict verdict, struct byte_view key)
-{
-    struct bounded_text encoded USHER_CLEANUP(bounded_text_done) = {.max_bytes = UNDELETE_BUFFER_BYTES};
-    bool is_skipped = !undelete_is_write(verdict);
-    char text[KEY_TEXT_BYTES];
-
-    if (run->listed[verdict]++ < LISTED_KEYS)
-        admin_print(run->admin, "  %-4s %-13s  %s", is_skipped ? "skip" : "put", verdicts[verdict].name,
-                    key_text(key.at, key.bytes, text));
-    if (admin_wants_json(run->admin) && (is_skipped || run->admin->settings->is_dry_run) &&
-        base64_add(&encoded, (const char *)key.at, key.bytes))
-        admin_print_json(run->admin,
-                         json_pack("{ss ss ss ss*}", "key", key_text(key.at, key.bytes, text), "key_base64",
-                                   bounded_text_c(&encoded), "action", is_skipped ? "skip" : verdicts[verdict].name,
-                                   "cause", is_skipped ? verdicts[verdict].name : NULL));
-}
-
 static size_t sum(const size_t counts[UNDELETE_VERDICTS], enum undelete_verdict first, enum undelete_verdict last)
 {
     size_t total = 0;
@@ -59,21 +19,6 @@ static size_t sum(const size_t counts[UNDELETE_VERDICTS], enum undelete_verdict 
     for (size_t i = first; i <= last; i++)
         total += counts[i];
     return total;
-}
-
-static void print_counts(struct undelete *run, const size_t counts[UNDELETE_VERDICTS], enum undelete_verdict first)
-{
-    bool is_shortened = false;
-
-    for (size_t i = first; i < UNDELETE_VERDICTS; i++) {
-        if (counts[i] > 0)
-            admin_print(run->admin, "%9zu %s", counts[i], verdicts[i].meaning);
-        is_shortened |= run->listed[i] > LISTED_KEYS;
-    }
-    if (is_shortened && !admin_wants_json(run->admin))
-        admin_print(run->admin, "only %d keys of each kind are shown: --output=json lists all %s", LISTED_KEYS,
-                    run->is_writing ? "skipped ones" : "with --dry-run");
-    memset(run->listed, 0, sizeof run->listed);
 }
 
 static bool show_plan(struct undelete *run, struct usher_error *err)
@@ -93,7 +38,7 @@ static bool show_plan(struct undelete *run, struct usher_error *err)
                 key_text(run->selected.at, run->selected.bytes, text), count);
     if (!undelete_plan_show(run, err))
         return false;
-    print_counts(run, run->planned, UNDELETE_CREATE);
+    undelete_print_counts(run, run->planned, UNDELETE_CREATE);
     if (run->deleted_count > 0)
         admin_print(run->admin,
                     "warning: revision %" PRIu64 " itself deleted %" PRIu64 " of the selected keys, and those are not "
@@ -120,7 +65,7 @@ static json_t *result_json(const struct undelete *run)
     json_t *skipped = json_object();
 
     for (size_t i = UNDELETE_EXISTS; i < UNDELETE_VERDICTS; i++)
-        (void)json_object_set_new(skipped, verdicts[i].name,
+        (void)json_object_set_new(skipped, undelete_verdict_name((enum undelete_verdict)i),
                                   json_integer((json_int_t)run->planned[i] + (json_int_t)run->results[i]));
     return json_pack("{so sI so so sI sI sI sI so sI}", "cluster_id", admin_id_json(run->cluster.value), "revision",
                      (json_int_t)source->revision, "source_cluster_id", admin_id_json(source->cluster.value),
@@ -195,7 +140,7 @@ static bool write_keys(struct undelete *run, size_t count, struct usher_error *e
 {
     bool is_written = undelete_plan_write(run, err);
 
-    print_counts(run, run->results, UNDELETE_EXISTS);
+    undelete_print_counts(run, run->results, UNDELETE_EXISTS);
     admin_print(run->admin, "wrote %s%zu of %zu keys", is_written ? "" : "at least ", written_count(run), count);
     if (!is_written && err->message.next_bytes == 0)
         usher_error_next(err, "run the same command again to write the remaining keys");

@@ -96,7 +96,10 @@ USHER_MUST_CHECK bool undelete_plan_end(struct undelete *run, struct usher_error
 USHER_MUST_CHECK bool undelete_plan_show(struct undelete *run, struct usher_error *err);
 USHER_MUST_CHECK bool undelete_plan_write(struct undelete *run, struct usher_error *err);
 
-/* --- undelete.c --- */
+/* --- undelete_report.c --- */
+const char *undelete_verdict_name(enum undelete_verdict verdict);
+/* Prints how many keys have each verdict from `first` on, and resets run->listed. */
+void undelete_print_counts(struct undelete *run, const size_t counts[UNDELETE_VERDICTS], enum undelete_verdict first);
 /* Prints what happens to a key. */
 void undelete_list(struct undelete *run, enum undelete_verdict verdict, struct byte_view key);
 /* Ends the run with exit code 3, the reason's sentence and its remedy. Returns false. */
