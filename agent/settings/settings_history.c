@@ -75,7 +75,7 @@ static bool take_date_and_time(const char **text, struct tm *out, int *out_ms)
     return true;
 }
 
-/* Abbreviations such as CST or IST stand for several zones, so only UTC's are known. */
+/* Abbreviations such as CST stand for several zones, so only UTC's are known. */
 static bool parse_zone(const char *text, int *out_offset_s)
 {
     int sign, hours = 0, minutes = 0;

@@ -10,7 +10,8 @@ from test_undelete import Etcd, connection_flags, numbered, start_fixture  # noq
 
 
 def changes(etcd, *words, code=0, stdin=subprocess.DEVNULL):
-    done = subprocess.run([USHER, "changes", f"--data-dir={etcd.scratch}", *etcd.flags, *words], env={}, stdin=stdin, capture_output=True, text=True, timeout=120)
+    done = subprocess.run([USHER, "changes", f"--data-dir={etcd.scratch}", *etcd.flags, *words],
+                          env={}, stdin=stdin, capture_output=True, text=True, timeout=120)
     assert done.returncode == code and not list(etcd.scratch.iterdir()), done.stderr
     return done
 
