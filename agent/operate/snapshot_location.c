@@ -256,11 +256,12 @@ static json_t *entry_json(const struct store_entry *entry)
                      "bytes", (json_int_t)entry->bytes, "cluster", entry->has_our_name ? cluster : NULL);
 }
 
+/* They are nested, because installed kubectl plugins take each top-level array for the snapshots. */
 static bool print_spans_json(const struct timeline *timeline, bool are_gaps)
 {
     struct timeline_extent extent = {0};
     char cluster[ID_TEXT_BYTES], first[TIMELINE_TIME_BYTES], last[TIMELINE_TIME_BYTES];
-    bool is_printed = printf("],\"%s\":[", are_gaps ? "gaps" : "ranges") > 0;
+    bool is_printed = fputs(are_gaps ? "],\"gaps\":[" : "],\"changes\":{\"ranges\":[", stdout) != EOF;
     size_t count = 0;
 
     for (struct timeline_span span = {0}; is_printed && next_span(timeline, &extent, &span);) {
@@ -287,7 +288,7 @@ static bool print_json(const char *location, const struct store_entry *entries, 
         is_printed = print_value(i > 0 ? "," : "", entry_json(&entries[i]));
     if (timeline->segment_count > 0)
         is_printed = is_printed && print_spans_json(timeline, false) && print_spans_json(timeline, true);
-    return is_printed && puts("]}") != EOF;
+    return is_printed && puts(timeline->segment_count > 0 ? "]}}" : "]}") != EOF;
 }
 
 static bool print(const struct store *store, bool wants_json, const struct store_entry *entries, size_t count,

@@ -135,6 +135,7 @@ list_in_location() {
                 printf format, name, cell(row, "first_revision"), cell(row, "last_revision"), cell(row, "cluster"), cell(row, "first_time"), cell(row, "last_time")
             }
         }
+        { sub(/^changes\./, "", $1) }
         split($1, path, ".") == 3 { cells[path[1] "." path[2], path[3]] = $2; count[path[1]] = path[2] + 1 }
         END {
             format = "%-20s  %12s  %10s  %-16s  %s\n"

@@ -44,7 +44,7 @@ def start_with_backup(bed, deploy, count=1, location=None, **env):
 
 def ranges(west):
     listed = west.exec(west.pods[0], "snapshot", west.location, "--list", "--output=json")
-    return json.loads(listed.stdout).get("ranges", [])
+    return json.loads(listed.stdout).get("changes", {}).get("ranges", [])
 
 
 def shipped(west):

@@ -108,7 +108,7 @@ class Location:
         return json.loads(self.run("snapshot", self.text, flag, "--output=json").stdout)
 
     def spans(self, kind):
-        return [(span["first_revision"], span["last_revision"]) for span in self.ask("--list")[kind]]
+        return [(span["first_revision"], span["last_revision"]) for span in self.ask("--list")["changes"][kind]]
 
     def assert_written(self, revision):
         assert_snapshot(self.history.bed, self.out, self.history.states[revision], self.history.ttls)
@@ -212,7 +212,7 @@ def test_a_location_without_segments(location):
     location.add_snapshot(BASE)
     newest = location.add_snapshot(LATER)
     assert location.write()["revision"] == LATER and location.out.read_bytes() == newest.read_bytes()
-    assert "ranges" not in location.ask("--list")
+    assert "changes" not in location.ask("--list")
     reason, message = location.refusal(before(30))
     assert reason == "target-not-in-backup" and f"--to-revision={BASE}" in message
     assert location.refusal(f"--to-revision={LATER + 1}")[0] == location.refusal("--to-revision=20")[0] == "target-not-in-backup"

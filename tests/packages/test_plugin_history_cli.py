@@ -103,7 +103,7 @@ def test_the_table_of_changes(user):
 
 def test_the_list_shows_ranges_and_gaps(user):
     span = {"cluster": "c1", "first_revision": 5, "last_revision": 9}
-    answer = json_lines({"ok": True, "snapshots": [{"place": name, "bytes": 1} for name in "ab"], "ranges": [span], "gaps": [span]})
+    answer = json_lines({"ok": True, "snapshots": [{"place": name, "bytes": 1} for name in "ab"], "changes": {"ranges": [span], "gaps": [span]}})
     rows = [row.split() for row in user.run("snapshot list s3://b/p", ANSWER=answer)[1].splitlines()]
     assert [row[-2:] for row in rows[2:4]] == [["-", "a"], ["-", "b"]]
     assert [row[:4] for row in rows[6:8]] == [["restorable", "5", "9", "c1"], ["gap", "5", "9", "c1"]] and rows[8][0] == "warning:"
