@@ -34,18 +34,24 @@ void scheduled_note_progress(void *self)
         print_progress(run);
 }
 
-static void describe_foreign(const struct location_facts *facts, const struct store_entry *foreign, struct message *out)
+static void describe_foreign(const struct location_facts *facts, const struct store_entry *foreign, uint64_t reached,
+                             struct message *out)
 {
-    message_seen(out, "this is cluster %" PRIx64 " at revision %" PRIu64 "; %s has revision %" PRIu64,
-                 facts->cluster.value, facts->revision, foreign->location, foreign->name.revision);
+    char target[48] = "";
+
+    if (reached > foreign->name.revision)
+        snprintf(target, sizeof target, " --to-revision=%" PRIu64, reached);
+    message_seen(out, "this is cluster %" PRIx64 " at revision %" PRIu64 "; %s %s revision %" PRIu64,
+                 facts->cluster.value, facts->revision, foreign->location,
+                 target[0] != '\0' ? "and its segments have" : "has", reached);
     message_next(out,
-                 "if this cluster should have that data, run `kubectl usher restore --from %s`. Otherwise set "
+                 "if this cluster should have that data, run `kubectl usher restore --from %s%s`. Otherwise set "
                  "--snapshot-to (chart: snapshots.to) to a location of its own",
-                 foreign->location);
+                 foreign->location, target);
 }
 
 static bool judge(struct scheduled_run *run, const struct location_facts *facts, const struct store_entry *entries,
-                  size_t count, struct usher_error *err)
+                  size_t count, const struct timeline *segments, struct usher_error *err)
 {
     struct snapshot_name *names = calloc(count + 1, sizeof *names);
     enum location_verdict verdict;
@@ -53,15 +59,19 @@ static bool judge(struct scheduled_run *run, const struct location_facts *facts,
 
     if (names == NULL)
         return usher_error_set(err, "out of memory");
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         names[i] = entries[i].name;
+        if (names[i].revision == EMPTY_REVISION) /* until its second snapshot, a new cluster's data is in segments */
+            names[i].revision = timeline_reach(segments, names[i].cluster, EMPTY_REVISION);
+    }
     verdict = snapshot_series_judge(facts, names, count, &at);
     free(names);
     if (verdict == LOCATION_OURS)
         return true;
     message_set(&run->warning, "%s",
                 reason_sentence(verdict == LOCATION_SHARED ? REASON_STORE_SHARED : REASON_STORE_FOREIGN));
-    describe_foreign(facts, &entries[at], &run->warning);
+    describe_foreign(facts, &entries[at], timeline_reach(segments, entries[at].name.cluster, entries[at].name.revision),
+                     &run->warning);
     if (verdict == LOCATION_SHARED)
         return true;
     usher_error_message(err, &run->warning);
@@ -77,9 +87,10 @@ bool scheduled_check_location(struct scheduled_run *run, const struct endpoint_v
                                          .record = &usher->record};
     struct store_limits limits;
     struct store_entry *entries = NULL;
+    struct timeline segments = {0};
     struct usher_error why = {0};
     size_t count = 0;
-    bool is_accepted = true;
+    bool is_listed, is_accepted;
 
     if (!usher->settings->is_scheduled || !snapshot_target_is_series(run->target))
         return true;
@@ -90,13 +101,17 @@ bool scheduled_check_location(struct scheduled_run *run, const struct endpoint_v
         return true;
     limits = snapshot_limits(run->admin, deadline_in_ms(LIST_MS));
     /* Write-only credentials are recommended, so a location that cannot be listed must not stop the backups. */
-    if (store_list(run->target->store, &limits, &entries, &count, &why))
-        is_accepted = judge(run, &facts, entries, count, err);
-    else if (facts.revision == EMPTY_REVISION)
+    is_listed = store_list(run->target->store, &limits, &entries, &count, &why);
+    if (is_listed && count > 0 &&
+        (facts.revision == EMPTY_REVISION || !cluster_id_equals(entries[count - 1].name.cluster, facts.cluster)))
+        is_listed = timeline_list(run->target->store, &limits, &segments, &why);
+    is_accepted = judge(run, &facts, entries, count, &segments, err);
+    if (!is_listed && facts.revision == EMPTY_REVISION)
         admin_print(run->admin,
                     "warning: this cluster is empty, and it is unknown whether the location holds another cluster's "
                     "backups: %s",
                     why.text);
+    timeline_free(&segments);
     free(entries);
     return is_accepted;
 }
