@@ -186,8 +186,8 @@ static enum reason staging_failure(const struct restore_run *run)
     enum reason reason = run->store != NULL ? store_result(run->store)->reason : REASON_UNKNOWN;
 
     return reason == REASON_TIMELINE_GAP || reason == REASON_TIMELINE_OUT_OF_RANGE ||
-                   reason == REASON_TIMELINE_AMBIGUOUS || reason == REASON_STORE_KEY_MISSING ||
-                   reason == REASON_STORE_KEY_WRONG
+                   reason == REASON_TIMELINE_AMBIGUOUS || reason == REASON_TIMELINE_DIVERGED ||
+                   reason == REASON_STORE_KEY_MISSING || reason == REASON_STORE_KEY_WRONG
                ? reason
                : REASON_NO_SNAPSHOT;
 }

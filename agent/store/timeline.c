@@ -55,19 +55,25 @@ static bool resolve_time(struct backup *backup, struct usher_error *err)
            backup_refuse_time(backup, moment.existed, err);
 }
 
-static struct timeline_choice choose_cluster(const struct backup *backup)
+static struct timeline_choice choose_cluster(const struct backup *backup, uint64_t first)
 {
     const struct timeline_request *request = &backup->request;
+    struct timeline_choice newest;
 
     if (backup->is_single)
         return (struct timeline_choice){.cluster = backup->timeline.snapshots[0].name.cluster};
     if (request->target.revision > 0)
         return timeline_choose_by_revision(&backup->timeline, request->target.revision, request->cluster);
-    return request->target.time_ms > 0 ? timeline_choose_by_time(&backup->timeline, backup->goal.time, request->cluster)
-                                       : timeline_choose_newest(&backup->timeline);
+    if (request->target.time_ms > 0)
+        return timeline_choose_by_time(&backup->timeline, backup->goal.time, request->cluster);
+    newest = timeline_choose_newest(&backup->timeline);
+    return first == 0 || cluster_id_is_known(newest.rival)
+               ? newest
+               : timeline_choose_by_revision(&backup->timeline, first, newest.cluster);
 }
 
-static bool resolve(struct backup *backup, struct usher_error *err)
+/* `first` is the revision at which a replay starts, or 0. */
+static bool resolve(struct backup *backup, uint64_t first, struct usher_error *err)
 {
     const struct timeline_request *request = &backup->request;
     struct timeline_goal *goal = &backup->goal;
@@ -75,7 +81,7 @@ static bool resolve(struct backup *backup, struct usher_error *err)
     struct timeline_extent extent;
 
     goal->time = snapshot_time_from_unix(request->target.time_ms / 1000);
-    choice = choose_cluster(backup);
+    choice = choose_cluster(backup, first);
     if (cluster_id_is_known(choice.rival))
         return backup_refuse_rivals(backup, choice, err);
     extent = timeline_extent_of(&backup->timeline, choice.cluster);
@@ -97,12 +103,17 @@ static bool find_base(struct backup *backup, struct usher_error *err)
 {
     for (;;) {
         const struct timeline_plan plan = timeline_plan(&backup->timeline, &backup->goal);
+        enum reason reason;
         if (plan.base == NULL)
             return backup_refuse_plan(backup, &plan, err);
         if (plan.base == backup->copied)
             break;
-        if (!backup_read_snapshot(backup, plan.base, err))
-            return false;
+        if (backup_read_snapshot(backup, plan.base, err))
+            continue;
+        reason = backup->request.store->result.reason;
+        if (reason == REASON_STORE_INCOMPLETE || reason == REASON_STORE_DAMAGED || reason == REASON_STORE_UNSUPPORTED)
+            backup_advise_earlier(backup, plan.base, err);
+        return false;
     }
     if (backup->goal.is_minimum && (backup->copied->revision > backup->goal.revision || !backup->result.has_segments))
         backup->goal.revision = backup->copied->revision;
@@ -181,19 +192,19 @@ static bool build(struct backup *backup, struct usher_error *err)
 
     do {
         unreadable_count = backup->unreadable_count;
-        if (find_base(backup, err) && fold(backup, err))
+        if (find_base(backup, err) && backup_check_one_history(backup, err) && fold(backup, err))
             return true;
     } while (backup->unreadable_count > unreadable_count);
     return false;
 }
 
-/* The time is only shown, so it stays unknown if its segment cannot be read. */
+/* The time is only shown, so it stays unknown if its segment cannot be read, or was received after the target. */
 static void read_time(struct backup *backup)
 {
     uint64_t revision = backup->result.revision;
     struct timeline_chain chain = {.cluster = backup->goal.cluster, .reached = revision - 1};
     struct timeline_segment *segment = timeline_chain_next(&backup->timeline, &chain);
-    struct scan scan = {.target_ms = INT64_MAX};
+    struct scan scan = {.target_ms = backup->request.target.time_ms > 0 ? backup->request.target.time_ms : INT64_MAX};
     const struct change_sink sink = {&scan, scan_change, NULL};
     struct usher_error ignored;
 
@@ -211,7 +222,7 @@ bool timeline_fetch(const struct timeline_request *request, const char *path, st
         return false;
     if (path != NULL)
         snprintf(backup->path, sizeof backup->path, "%s.base", path);
-    is_done = backup_open(backup, err) && resolve(backup, err) && build(backup, err) &&
+    is_done = backup_open(backup, err) && resolve(backup, 0, err) && build(backup, err) &&
               (path == NULL || rename(backup->path, path) == 0 ||
                usher_error_errno(err, errno, "cannot rename %s", backup->path));
     if (is_done) {
@@ -319,7 +330,7 @@ bool timeline_replay(const struct timeline_request *request, uint64_t first, con
         return false;
     snprintf(backup->path, sizeof backup->path, "%s/.usher-history-%ld.db", directory, (long)getpid());
     backup->hides_copy = true;
-    is_done = backup_open(backup, err) && resolve(backup, err) && find_oldest(backup, &oldest, err);
+    is_done = backup_open(backup, err) && resolve(backup, first, err) && find_oldest(backup, &oldest, err);
     first = first == 0 ? oldest : first > EMPTY_REVISION ? first : EMPTY_REVISION + 1;
     is_done = is_done && replay_from(backup, first, sink, err);
     if (is_done)

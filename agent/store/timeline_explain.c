@@ -134,6 +134,57 @@ bool backup_refuse_rivals(struct backup *backup, struct timeline_choice choice, 
     return refuse(backup, REASON_TIMELINE_AMBIGUOUS, err);
 }
 
+static void locate_segment(const struct timeline_segment *segment, char out[STORE_TEXT_BYTES])
+{
+    const struct segment_name name = backup_segment_name(segment);
+    char folder[SEGMENT_NAME_BYTES], file[SEGMENT_NAME_BYTES];
+
+    segment_folder_write(segment->cluster, folder);
+    segment_name_write(&name, file);
+    snprintf(out, STORE_TEXT_BYTES, "%s/%s", folder, file);
+}
+
+bool backup_refuse_histories(struct backup *backup, const struct timeline_segment *segment,
+                             const struct timeline_segment *other, const struct timeline_snapshot *snapshot,
+                             struct usher_error *err)
+{
+    char first[STORE_TEXT_BYTES], second[STORE_TEXT_BYTES];
+
+    if (snapshot != NULL)
+        backup_locate(backup, snapshot, first);
+    else
+        locate_segment(segment, first);
+    if (other != NULL)
+        locate_segment(other, second);
+    usher_error_set(err, "%s", reason_sentence(REASON_TIMELINE_DIVERGED));
+    usher_error_seen(err, "%s %s %s", first,
+                     snapshot != NULL ? "is later, but has a lower revision, than"
+                                      : "has other changes for the same revision than",
+                     other != NULL ? second : backup->result.base);
+    usher_error_next(err, "%s", reason_remedy(REASON_TIMELINE_DIVERGED));
+    return refuse(backup, REASON_TIMELINE_DIVERGED, err);
+}
+
+void backup_advise_earlier(const struct backup *backup, const struct timeline_snapshot *corrupt,
+                           struct usher_error *err)
+{
+    struct timeline earlier = backup->timeline;
+    const struct timeline_snapshot *base;
+    char location[STORE_TEXT_BYTES];
+    uint64_t reached;
+
+    earlier.snapshot_count = (size_t)(corrupt - earlier.snapshots);
+    base = timeline_plan(&earlier, &backup->goal).base;
+    reached = base != NULL ? timeline_reach(&earlier, backup->goal.cluster, base->name.revision) : 0;
+    if (base == NULL || reached == base->name.revision)
+        return;
+    backup_locate(backup, base, location);
+    usher_error_next(err, ". Segments continue an earlier one: %s%s --to-revision=%" PRIu64 "%s",
+                     backup->request.has_no_target_flags ? "restore the file of `etcd-usher snapshot " : "use ",
+                     location, reached < backup->goal.revision ? reached : backup->goal.revision,
+                     backup->request.has_no_target_flags ? " --write=NAME.db`" : "");
+}
+
 bool backup_refuse_time(struct backup *backup, uint64_t before, struct usher_error *err)
 {
     bool is_gap = before > 0 && backup->result.has_segments;

@@ -7,7 +7,6 @@
 #include "timeline_parts.h"
 #include "usher/disk/snapshot_history.h"
 #include "usher/store/objects.h"
-#include "usher/store/segment.h"
 
 enum { CLUSTERS_MAX = 1024 };
 
@@ -289,8 +288,7 @@ static bool is_fault_of_file(const struct reading *reading, enum reason reason)
 bool backup_read_segment(struct backup *backup, struct timeline_segment *segment, uint64_t first, uint64_t last,
                          const struct change_sink *sink, struct usher_error *err)
 {
-    const struct segment_name name = {
-        .first = segment->first, .last = segment->last, .time = segment->time, .is_encrypted = segment->is_encrypted};
+    const struct segment_name name = backup_segment_name(segment);
     struct store *store = backup->request.store;
     struct reading reading = {.sink = sink, .first = first, .last = last};
     const struct change_sink filter = {&reading, pass_change, pass_lease};

@@ -1,8 +1,9 @@
 /* Shared by the files behind timeline.h: timeline_list.c lists and reads the files of a backup, timeline.c carries out
- * the plan, and timeline_explain.c words its refusals. */
+ * the plan, timeline_compare.c checks that its files agree, and timeline_explain.c words the refusals. */
 #pragma once
 
 #include "store_parts.h"
+#include "usher/store/segment.h"
 #include "usher/store/timeline.h"
 
 /* One use of a backup. Allocate it with calloc. */
@@ -27,6 +28,12 @@ static inline bool backup_has_target(const struct backup *backup)
     return backup->request.target.revision > 0 || backup->request.target.time_ms > 0;
 }
 
+static inline struct segment_name backup_segment_name(const struct timeline_segment *segment)
+{
+    return (struct segment_name){
+        .first = segment->first, .last = segment->last, .time = segment->time, .is_encrypted = segment->is_encrypted};
+}
+
 /* -- timeline_list.c -- */
 /* Lists what the request needs. On success there is at least one snapshot. */
 USHER_MUST_CHECK bool backup_open(struct backup *backup, struct usher_error *err);
@@ -42,9 +49,22 @@ USHER_MUST_CHECK bool backup_read_snapshot(struct backup *backup, struct timelin
 USHER_MUST_CHECK bool backup_read_segment(struct backup *backup, struct timeline_segment *segment, uint64_t first,
                                           uint64_t last, const struct change_sink *sink, struct usher_error *err);
 
+/* -- timeline_compare.c -- */
+/* Fails if the base or the goal may belong to one of two histories, or if a segment turns out to be unreadable. */
+USHER_MUST_CHECK bool backup_check_one_history(struct backup *backup, struct usher_error *err);
+
+/* -- timeline_explain.c -- */
+/* Adds to the error about a corrupt snapshot what an earlier one can restore. */
+void backup_advise_earlier(const struct backup *backup, const struct timeline_snapshot *corrupt,
+                           struct usher_error *err);
+
 /* -- timeline_explain.c: each sets err and backup->refusal, and returns false -- */
 bool backup_refuse_plan(struct backup *backup, const struct timeline_plan *plan, struct usher_error *err);
 bool backup_refuse_rivals(struct backup *backup, struct timeline_choice choice, struct usher_error *err);
+/* Of `segment`, `other` and `snapshot`, two contradict each other, or one contradicts the base. The rest are NULL. */
+bool backup_refuse_histories(struct backup *backup, const struct timeline_segment *segment,
+                             const struct timeline_segment *other, const struct timeline_snapshot *snapshot,
+                             struct usher_error *err);
 /* The changes after the revision `before` (0 = none is known) have no known time. */
 bool backup_refuse_time(struct backup *backup, uint64_t before, struct usher_error *err);
 /* A replay lacks the changes of `revision`. It could continue at `next`; 0 = nowhere. */

@@ -242,6 +242,48 @@ def test_a_revision_of_two_clusters_needs_a_named_snapshot(location):
     assert location.write("--to-revision=55")["cluster"] == f"{CLUSTER:x}"
 
 
+def alter(segment, revision, history):
+    """Gives one change of that revision another key."""
+    change = history.changes(revision)[-1]
+    key = max(history.states[revision].keys.keys() | history.states[revision - 1].keys.keys(), key=lambda key: (field(1, key) in change, len(key)))
+    other = change.replace(field(1, key), field(1, key[:-1] + bytes([key[-1] ^ 1])), 1)
+    segment.write_bytes(gzip.compress(gzip.decompress(segment.read_bytes()).replace(change, other)))
+
+
+def test_files_that_differ_in_a_revision_are_two_histories(location):
+    segments, second = location.fill(), location.add_segment(35, 38, delay_s=30)
+    alter(second, 37, location.history)
+    reason, message = location.refusal()
+    assert reason == "backup-diverged" and second.name in message and segments[31].name in message, message
+    assert location.write("--to-revision=36")["revision"] == 36
+    second.unlink()
+    later = location.add_snapshot(LATER)
+    assert location.write()["revision"] == LAST
+    alter(segments[31], 37, location.history)
+    reason, message = location.refusal()
+    assert reason == "backup-diverged" and later.name in message and segments[31].name in message, message
+    assert location.write(source=later)["revision"] == LATER
+
+
+def test_a_corrupt_snapshot_names_an_earlier_one_that_segments_continue(location):
+    location.fill()
+    truncate(location.add_snapshot(LATER))
+    earlier = location.add_snapshot(BASE)
+    assert f"use file:{earlier} --to-revision={LAST}" in location.write()["message"]
+    assert location.write(f"--to-revision={LAST}", source=earlier)["revision"] == LAST
+
+
+def test_changes_start_in_the_cluster_that_had_the_first_revision(location):
+    """The later cluster begins above the end of the first, as after a restore."""
+    location.add_snapshot(BASE)
+    location.add_segment(11, 20)
+    location.add_snapshot(LATER, cluster=OTHER)
+    location.add_segment(41, 50, cluster=OTHER)
+    for first, last in (15, 20), (45, 50):
+        done = location.run("changes", f"--from={location.text}", f"--data-dir={location.out.parent}", f"--from-revision={first}")
+        assert done.returncode == 0 and f"revisions {first} to {last}" in done.stdout, done
+
+
 def test_an_existing_file_is_never_replaced(location):
     source = location.add_snapshot(LATER)
     done = location.run("snapshot", source, "--to-revision=30", f"--write={source}")

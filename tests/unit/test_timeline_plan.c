@@ -96,7 +96,8 @@ static void a_target_gets_its_files_or_the_nearest_revisions(void **state)
         {"within a segment", "a10@1 a11-20 a21-30", 15, 0, "10@1 11-20"},
         {"the snapshot itself", "a10@1 a11-20", 10, 0, "10@1"},
         {"duplicates", "a10@1 a11-20@2 a11-20@3 a21-30", 0, 0, "10@1 11-20 21-30"},
-        {"overlaps: the furthest", "a10@1 a5-12 a11-25 a11-20 a14-18 a18-30", 0, 0, "10@1 11-25 18-30"},
+        {"overlaps: the earliest", "a10@1 a5-12@2 a11-25@6 a11-20@4 a14-18@5 a24-30@7", 0, 0,
+         "10@1 5-12 11-20 11-25 24-30"},
         {"a missing segment hides newer ones", "a10@1 a11-20 a22-30", 0, 0, "gap 20 0"},
         {"a missing first segment", "a10@1 a12-20", 0, 0, "gap 10 0"},
         {"before the gap", "a10@1 a11-20 a22-30", 20, 0, "10@1 11-20"},
@@ -206,6 +207,8 @@ static void a_time_is_located_unless_it_is_in_a_gap(void **state)
         {"a segment of that second is read", "a10@1 a11-20@4 a21-30@5", "read 21: 20"},
         {"idle since the snapshot", "a10@1 a11-20@9", "read 11: 10"},
         {"before the backup", "a10@7 a11-20@9", "read 11: 0"},
+        {"a snapshot is ahead of late segments", "a10@1 a15@3 a11-20@9", "read 11: 15"},
+        {"a later snapshot of another history", "a10@1 a11-20@4 a15@6", "20 open"},
         {"in a gap", "a10@1 a11-20@4 a22-30@6", "read 22: 0"},
         {"after a gap, which a snapshot closed", "a10@1 a25@3 a11-20@2 a26-30@6", "read 26: 25"},
         {"in a truncated segment", "a10@1 a11-20@6! a21-30@7", "read 21: 0"},
@@ -254,6 +257,34 @@ static void a_replay_finds_its_segments_and_snapshots(void **state)
     assert_null(timeline_history_of(&timeline, A, 37));
 }
 
+/* The base is the first snapshot, and the target is revision 40. */
+static void overlaps_are_compared_if_they_matter(void **state)
+{
+    static const char *const rows[][3] = {
+        {"no overlap", "a10@1 a11-20 a21-30 b11-30", ""},
+        {"a handover", "a10@1 a11-20 a21-30 a11-25@2", "11-20 21-25"},
+        {"within a long segment", "a10@1 a11-30 a12-13 a15-16 a30-31", "12-13 15-16 30-30"},
+        {"up to the target", "a10@1 a11-50 a35-45 a41-42", "35-40"},
+        {"the base's revision", "a20@5 a11-20@2 a15-20@3", "15-20"},
+        {"below the base, and earlier", "a20@5 a11-19@2 a15-25@3", ""},
+        {"below the base, but later", "a20@5 a11-19@2 a11-12@6", "11-12"},
+        {"an unreadable one", "a10@1 a11-30! a11-20 a15-16", "15-16"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char actual[TEXT_BYTES] = "";
+        list(rows[i][1]);
+        snapshots[0].revision = snapshots[0].name.revision;
+        for (struct timeline_overlap overlap = {0}; timeline_next_overlap(&timeline, snapshots, 40, &overlap);)
+            text_append(actual, TEXT_BYTES, " ", "%" PRIu64 "-%" PRIu64, overlap.other->first, overlap.last);
+        expect(rows[i][0], actual, rows[i][2]);
+    }
+    list("a10@1 a20@2 b5@3 a15@4");
+    assert_null(timeline_went_back(&timeline, &snapshots[0]));
+    assert_ptr_equal(timeline_went_back(&timeline, &snapshots[1]), &snapshots[3]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -262,6 +293,7 @@ int main(void)
         cmocka_unit_test(the_cluster_is_chosen_or_left_to_the_user),
         cmocka_unit_test(a_time_is_located_unless_it_is_in_a_gap),
         cmocka_unit_test(a_replay_finds_its_segments_and_snapshots),
+        cmocka_unit_test(overlaps_are_compared_if_they_matter),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -135,14 +135,16 @@ struct timeline_segment *timeline_chain_next(const struct timeline *timeline, st
 {
     struct timeline_segment *best = NULL;
 
-    for (; chain->cursor < timeline->segment_count; chain->cursor++) {
-        struct timeline_segment *segment = &timeline->segments[chain->cursor];
-        if (segment->cluster.value < chain->cluster.value)
-            continue;
-        if (segment->cluster.value > chain->cluster.value || segment->first > chain->reached + 1)
+    for (size_t i = chain->cursor; i < timeline->segment_count; i++) {
+        struct timeline_segment *segment = &timeline->segments[i];
+        bool is_ours = segment->cluster.value == chain->cluster.value;
+        if (segment->cluster.value > chain->cluster.value || (is_ours && segment->first > chain->reached + 1))
             break;
-        if (!segment->is_unreadable && segment->last > (best != NULL ? best->last : chain->reached))
+        if (is_ours && !segment->is_unreadable && segment->last > chain->reached &&
+            (best == NULL || segment->time < best->time))
             best = segment;
+        if (best == NULL)
+            chain->cursor = i + 1;
     }
     if (best != NULL)
         chain->reached = best->last;
@@ -225,6 +227,38 @@ bool timeline_next_span(const struct timeline *timeline, const struct timeline_e
     return true;
 }
 
+/* --- two histories of one cluster --------------------------------------------------------------------------------- */
+const struct timeline_snapshot *timeline_went_back(const struct timeline *timeline,
+                                                   const struct timeline_snapshot *base)
+{
+    for (const struct timeline_snapshot *later = base + 1; later < timeline->snapshots + timeline->snapshot_count;
+         later++)
+        if (is_of(later, base->name.cluster) && later->name.revision < base->name.revision)
+            return later;
+    return NULL;
+}
+
+/* Of the segments before another in the list, the one that reaches furthest has all that they share with it. */
+bool timeline_next_overlap(const struct timeline *timeline, const struct timeline_snapshot *base, uint64_t target,
+                           struct timeline_overlap *overlap)
+{
+    while (overlap->cursor < timeline->segment_count) {
+        struct timeline_segment *segment = &timeline->segments[overlap->cursor++], *one;
+        if (!is_of(base, segment->cluster) || segment->is_unreadable || segment->first > target)
+            continue;
+        if (overlap->one == NULL || overlap->other->last > overlap->one->last)
+            overlap->one = overlap->other;
+        overlap->other = segment;
+        one = overlap->one;
+        if (one == NULL || one->last < segment->first)
+            continue;
+        overlap->last = lower_known(lower_known(one->last, segment->last), target);
+        if (overlap->last >= lower_known(base->revision, target) || higher(one->time, segment->time) >= base->name.time)
+            return true;
+    }
+    return false;
+}
+
 /* --- a time as the target ----------------------------------------------------------------------------------------- */
 /* A revision that was shipped twice counts with its earlier time. Once a change is known to be later than `time`, the
  * segments after it do not count, whatever the clock of their shipper said. */
@@ -274,7 +308,7 @@ struct timeline_moment timeline_locate(const struct timeline *timeline, struct c
         if (!cluster_id_equals(name->cluster, cluster))
             continue;
         moment.existed = name->time < time ? higher(moment.existed, name->revision) : moment.existed;
-        moment.is_confirmed |= name->time > time;
+        moment.is_confirmed |= name->time > time && name->revision >= moment.before;
     }
     moment.has_later = timeline_extent_of(timeline, cluster).newest > moment.existed;
     return moment;
@@ -284,7 +318,7 @@ uint64_t timeline_last_before(const struct timeline_moment *moment, uint64_t see
 {
     uint64_t last = higher(higher(seen, moment->before), moment->next->first - 1);
 
-    return seen > 0 || last <= moment->existed ? last : 0;
+    return seen > 0 || last <= moment->existed ? higher(last, moment->existed) : 0;
 }
 
 /* --- the plan ----------------------------------------------------------------------------------------------------- */

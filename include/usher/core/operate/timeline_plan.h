@@ -61,8 +61,8 @@ struct timeline_chain {
     size_t cursor;    /* starts at 0 */
 };
 
-/* Returns the readable segment that continues the chain furthest, and advances the chain; NULL at a gap or the end. The
- * segment may also contain revisions that were covered already. */
+/* Returns the readable segment that continues the chain, and advances the chain; NULL at a gap or the end. Of several,
+ * it is the earliest, whose times are the most accurate. It may also contain revisions that were covered already. */
 struct timeline_segment *timeline_chain_next(const struct timeline *timeline, struct timeline_chain *chain);
 /* The last revision that readable segments reach from `revision` without a gap; `revision` if none continues it. */
 uint64_t timeline_reach(const struct timeline *timeline, struct cluster_id cluster, uint64_t revision);
@@ -84,6 +84,24 @@ struct timeline_span {
 /* Advances *span, which starts zeroed, to the cluster's next range or gap. Returns false after the last. */
 bool timeline_next_span(const struct timeline *timeline, const struct timeline_extent *extent,
                         struct timeline_span *span);
+
+/* --- two histories of one cluster --- */
+/* A later snapshot of the base's cluster that has a lower revision; NULL = none. */
+const struct timeline_snapshot *timeline_went_back(const struct timeline *timeline,
+                                                   const struct timeline_snapshot *base);
+
+/* Two readable segments that both have the revisions from other->first to `last`. */
+struct timeline_overlap {
+    struct timeline_segment *one, *other;
+    uint64_t last;
+    size_t cursor;
+};
+
+/* Advances *overlap, which starts zeroed, to the next one that must agree before `base`, which has been read, is
+ * restored to `target`. One below the base counts only if it was uploaded later, since the base may then be of an
+ * abandoned history. Returns false after the last. */
+bool timeline_next_overlap(const struct timeline *timeline, const struct timeline_snapshot *base, uint64_t target,
+                           struct timeline_overlap *overlap);
 
 /* --- a time as the target --- */
 /* What the names say about the changes before a time. */
