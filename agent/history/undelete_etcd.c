@@ -8,6 +8,8 @@
 #include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
 
+#define LEASE_PATH "/v3/kv/lease/timetolive"
+
 enum { CALL_MS = 15 * 1000, RETRY_MS = 500 };
 
 void undelete_add_bytes(struct bounded_text *request, const char *before, struct byte_view bytes)
@@ -68,6 +70,7 @@ bool undelete_connect(struct undelete *run, struct usher_error *err)
     struct admin_decision decision;
 
     undelete_note_progress(run);
+    run->is_cluster_confirmed = false;
     decision = admin_await(run->admin, await_member, run, run->by);
     if (decision.action != ADMIN_UNKNOWN) {
         run->reason = decision.reason;
@@ -164,8 +167,25 @@ static enum undelete_outcome call_once(struct undelete *run, const char *path, c
         outcome = read_reply(run, &response.text, out_reply, err);
     else
         outcome = read_refusal(run, &response.text, out_is_transient, err);
+    run->is_cluster_confirmed = outcome == OUTCOME_OK || (run->is_cluster_confirmed && !*out_is_transient);
     bounded_text_done(&response.text);
     return outcome;
+}
+
+/* After a prompt or an outage, a restored cluster may respond at the same address. A transaction cannot name its
+ * cluster, and its response would tell too late. */
+static enum undelete_outcome call_planned_cluster(struct undelete *run, const char *path, const char *body,
+                                                  json_t **out_reply, bool *out_is_transient, struct usher_error *err)
+{
+    if (run->is_writing && !run->is_cluster_confirmed) {
+        json_t *reply = NULL;
+        enum undelete_outcome outcome = call_once(run, LEASE_PATH, "{\"ID\":\"1\"}", &reply, out_is_transient, err);
+
+        json_decref(reply);
+        if (outcome != OUTCOME_OK)
+            return OUTCOME_FAILED;
+    }
+    return call_once(run, path, body, out_reply, out_is_transient, err);
 }
 
 enum undelete_outcome undelete_call(struct undelete *run, const char *path, struct bounded_text *request,
@@ -180,7 +200,8 @@ enum undelete_outcome undelete_call(struct undelete *run, const char *path, stru
     }
     while (may_continue(run, err)) {
         bool is_transient = false;
-        enum undelete_outcome outcome = call_once(run, path, bounded_text_c(&body), out_reply, &is_transient, err);
+        enum undelete_outcome outcome =
+            call_planned_cluster(run, path, bounded_text_c(&body), out_reply, &is_transient, err);
         bool may_shrink = outcome == OUTCOME_NO_RESPONSE && has_several_keys;
 
         if (!is_transient)
@@ -207,7 +228,7 @@ enum tri undelete_is_lease_live(struct undelete *run, int64_t lease, struct ushe
     if (run->leases[at].id == lease)
         return run->leases[at].is_live;
     (void)bounded_text_printf(&request, "{\"ID\":\"%" PRId64 "\"}", lease);
-    if (undelete_call(run, "/v3/kv/lease/timetolive", &request, false, &reply, err) != OUTCOME_OK)
+    if (undelete_call(run, LEASE_PATH, &request, false, &reply, err) != OUTCOME_OK)
         return TRI_UNKNOWN;
     run->leases[at].id = lease;
     run->leases[at].is_live = undelete_read_number(reply, "TTL") < 0 ? TRI_NO : TRI_YES;

@@ -37,6 +37,7 @@ struct undelete {
     uint64_t deleted_count;        /* selected keys that the source's revision itself deleted, at least */
 
     FILE *plan;
+    bool is_cluster_confirmed;          /* `address` has responded as `cluster` since the last wait */
     bool is_writing;                    /* the second pass */
     size_t planned[UNDELETE_VERDICTS];  /* keys, by their verdict in the first pass */
     size_t results[UNDELETE_VERDICTS];  /* the same, of those that the second pass has finished */

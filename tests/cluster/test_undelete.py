@@ -237,6 +237,24 @@ def test_writes_during_the_prompt_are_kept(start, answer):
     assert etcd.keys() == expected
 
 
+def test_no_key_goes_to_a_cluster_that_replaced_the_planned_one(start):
+    """As after a restore, another cluster responds at the same address when the transaction is retried."""
+    etcd, other = start(proxy=True), start(number=2)
+    good = etcd.put(numbered(3))
+    etcd.delete(b"/app/")
+
+    def replace_cluster(_, body):
+        if is_replaced:
+            etcd.proxy.target = other.address
+        elif b"request_put" in body:
+            is_replaced.append(True)
+            return True
+        return False
+    is_replaced, etcd.proxy.before = [], replace_cluster
+    result = etcd.undelete("--prefix=/app/", f"--to-revision={good}", "--yes", code=1)
+    assert other.keys() == {} and "is not from cluster" in result["message"]
+
+
 def test_a_lost_response_and_a_write_just_before_the_transaction(start):
     etcd = start(proxy=True)
     good = etcd.put(numbered(300))
