@@ -1,15 +1,9 @@
 #include "history_source.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <ftw.h>
-#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
-
-#define SCRATCH ".usher-scratch-"
 
 /* A user may be slow to start the upload through kubectl. */
 enum { STDIN_SILENCE_MS = 10 * 60 * 1000 };
@@ -23,55 +17,9 @@ const char *scratch_parent(const struct settings *settings)
     return temporary != NULL && temporary[0] != '\0' && strlen(temporary) < PATH_BYTES ? temporary : "/tmp";
 }
 
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *position)
-{
-    (void)status;
-    (void)kind;
-    (void)position;
-    (void)remove(path);
-    return 0;
-}
-
-static void remove_tree(const char *path) { (void)nftw(path, remove_entry, 2, FTW_DEPTH | FTW_PHYS | FTW_MOUNT); }
-
-static int open_directory(const char *path) { return open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC); }
-
-void scratch_remove_abandoned(const struct settings *settings)
-{
-    char pattern[PATH_BYTES + 64];
-    glob_t found = {0};
-
-    snprintf(pattern, sizeof pattern, "%s/" SCRATCH "??????", scratch_parent(settings));
-    (void)glob(pattern, GLOB_NOSORT | GLOB_NOESCAPE, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        struct stat status;
-        int fd = open_directory(found.gl_pathv[i]);
-        if (fd < 0)
-            continue;
-        if (fstat(fd, &status) == 0 && status.st_uid == geteuid() && flock(fd, LOCK_EX | LOCK_NB) == 0)
-            remove_tree(found.gl_pathv[i]);
-        close(fd);
-    }
-    globfree(&found);
-}
-
 bool scratch_open(const struct settings *settings, struct scratch *out, struct usher_error *err)
 {
-    const char *parent = scratch_parent(settings);
-
-    scratch_remove_abandoned(settings);
-    snprintf(out->directory, sizeof out->directory, "%s/" SCRATCH "XXXXXX", parent);
-    if (mkdtemp(out->directory) == NULL || (out->fd = open_directory(out->directory)) < 0)
-        return usher_error_errno(err, errno, "cannot create a temporary directory in %s", parent);
-    (void)flock(out->fd, LOCK_SH); /* where that is not supported, no other command removes the directory either */
-    snprintf(out->copy, sizeof out->copy, "%s/etcd.db", out->directory);
-    return true;
-}
-
-void scratch_close(struct scratch *scratch)
-{
-    remove_tree(scratch->directory);
-    close(scratch->fd);
+    return scratch_create(scratch_parent(settings), out, err);
 }
 
 bool history_open_store(const struct settings *settings, const char *from, struct store **out_store,

@@ -1,23 +1,14 @@
 /* What `undelete` and `changes` need to read a backup: its store, and a directory for the temporary copy. */
 #pragma once
 
+#include "usher/disk/scratch.h"
 #include "usher/operate/admin.h"
 #include "usher/store/store.h"
 
-/* A directory that its command keeps locked, so the next command can remove one that a SIGKILL left behind. */
-struct scratch {
-    int fd;
-    char directory[PATH_BYTES + 64];
-    char copy[PATH_BYTES + 96]; /* a free name in it, for a snapshot */
-};
-
 /* The data directory if it is writable, else TMPDIR. In a pod, /tmp may count as memory. */
 const char *scratch_parent(const struct settings *settings);
-/* Best effort. */
-void scratch_remove_abandoned(const struct settings *settings);
-/* After a success, call scratch_close(), which removes the directory with its content. */
+/* scratch_create() in scratch_parent(). */
 USHER_MUST_CHECK bool scratch_open(const struct settings *settings, struct scratch *out, struct usher_error *err);
-void scratch_close(struct scratch *scratch);
 
 /* Opens `from`, a file name or a backup location. Release it with store_close(). */
 USHER_MUST_CHECK bool history_open_store(const struct settings *settings, const char *from, struct store **out_store,

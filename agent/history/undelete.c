@@ -168,7 +168,7 @@ static bool undelete(struct undelete *run, struct usher_error *err)
 
     if (!check_usage(run, err))
         return false;
-    scratch_remove_abandoned(settings);
+    scratch_remove_abandoned(run->directory);
     admin->deadline = admin_timeout(admin);
     if (!undelete_connect(run, err) || !undelete_read_source(run, err) || !show_plan(run, err))
         return false;

@@ -4,11 +4,13 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <libgen.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "snapshot_location.h"
+#include "usher/disk/scratch.h"
 #include "usher/disk/snapshot_file.h"
 #include "usher/util/json_fields.h"
 
@@ -34,12 +36,15 @@ static bool write_file(const struct admin_command *admin, struct store *store, s
     const struct history_settings *history = &admin->settings->history;
     const struct store_limits limits = snapshot_limits(admin, admin_timeout(admin));
     const struct timeline_request request = {.store = store, .limits = &limits, .target = history->to};
-    char unfinished[PATH_BYTES + 32];
+    char path[PATH_BYTES];
+    struct scratch scratch;
     bool is_written;
 
-    snprintf(unfinished, sizeof unfinished, "%s.unfinished-%ld", history->write_to, (long)getpid());
-    is_written = timeline_fetch(&request, unfinished, out, err) && publish(unfinished, history->write_to, err);
-    (void)unlink(unfinished);
+    snprintf(path, sizeof path, "%s", history->write_to);
+    if (!scratch_create(dirname(path), &scratch, err))
+        return false;
+    is_written = timeline_fetch(&request, scratch.copy, out, err) && publish(scratch.copy, history->write_to, err);
+    scratch_close(&scratch);
     return is_written;
 }
 

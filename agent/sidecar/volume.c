@@ -1,8 +1,9 @@
-/* Watches the data volume for a restore: tries whether it can be written, and deletes the snapshot that a killed
- * `etcd-usher restore` has left on it. */
+/* Watches the data volume for a restore: tries whether it can be written, and deletes the copy of a snapshot that a
+ * killed command has left on it. */
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "usher/disk/scratch.h"
 #include "usher/disk/snapshot_file.h"
 #include "usher/disk/volume_probe.h"
 #include "usher/sidecar/task.h"
@@ -51,8 +52,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct memory *memory = own;
 
     try_volume(memory, iteration);
-    if (iteration->usher->record_store.read != NULL &&
-        iteration_is_due(iteration, &memory->clean_at_ms, CLEAN_EVERY_MS))
+    if (!iteration_is_due(iteration, &memory->clean_at_ms, CLEAN_EVERY_MS))
+        return;
+    scratch_remove_abandoned(iteration->usher->settings->data_dir);
+    if (iteration->usher->record_store.read != NULL)
         discard_abandoned(memory, iteration);
 }
 
