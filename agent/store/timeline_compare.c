@@ -12,10 +12,10 @@ struct digest {
 static bool add_change(void *self, const struct change *change, struct usher_error *err)
 {
     struct digest *digest = self;
-    const uint64_t numbers[] = {change->revision, change->version, (uint64_t)change->lease, change->key.bytes};
-    uint64_t hash = fnv1a(fnv1a(FNV1A_INITIAL, numbers, sizeof numbers), change->key.at, change->key.bytes);
+    uint64_t hash = fnv1a(fnv1a_mix(FNV1A_INITIAL, change->revision), change->key.at, change->key.bytes);
 
     (void)err;
+    hash = fnv1a_mix(fnv1a_mix(fnv1a_mix(hash, change->key.bytes), change->version), (uint64_t)change->lease);
     if (!change->is_delete || change->revision > digest->compacted)
         digest->sum += fnv1a(hash, change->value.at, change->value.bytes);
     return true;
