@@ -23,6 +23,7 @@ from test_store import NAME, is_whole, s3  # noqa: F401
 from test_store_formats import flipped, result_of, usher
 from test_store_objects import BUCKET
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401
+from test_continuous_backup import shipper_pid
 
 pytestmark = pytest.mark.one_version
 objects = test_store_objects.objects  # a fixture
@@ -244,6 +245,7 @@ def test_a_continuous_backup_across_a_key_rotation(bed, key, other):
         revision = put(pod, name)
         wait_until(lambda: list(folder.glob(f"changes-*/*-{revision:019}-*.gz.age")), f"{name} is in a segment")
     ship("before-the-rotation")
+    os.kill(shipper_pid(pod), signal.SIGKILL)  # it could outlive its sidecar, and upload the next change with the old key
     pod.sidecar.kill()
     pod.start_sidecar(*schedule, f"--snapshot-recipients={other.public}")
     wait_until(lambda: pod.probe()[0] == 200, "the sidecar has restarted")
@@ -253,6 +255,9 @@ def test_a_continuous_backup_across_a_key_rotation(bed, key, other):
     assert result_of(*write, given=key.text.encode())["reason"] == "snapshot-key-wrong" and not written.exists()
     assert result_of(*write, given=f"{key.private} {other.private}".encode())["code"] == 0
     assert all(name in written.read_bytes() for name in (b"before-the-rotation", b"after-the-rotation"))
+    written.unlink()
+    assert result_of("snapshot", f"file:{folder}", f"--endpoints=http://{pod.client}", f"--snapshot-recipients={key.public}")["code"] == 0
+    assert result_of(*write, given=key.text.encode())["code"] == 0, "the segment with the snapshot's revision is not needed"
 
 
 @pytest.mark.slow  # building the older agent takes a minute

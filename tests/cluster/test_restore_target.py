@@ -1,5 +1,6 @@
 """Restoring a running or lost cluster to its newest change, a revision or a time, with TLS and authentication."""
 import datetime
+import gzip
 import json
 import subprocess
 
@@ -93,6 +94,18 @@ def test_a_running_cluster_goes_back_to_a_time_and_then_forward_on_its_old_timel
         assert restore(west, same) == COMPLETE and Cluster.of(pod) == first != old
     assert restore(west, f"--to-revision={late.revision}") == COMPLETE
     assert_restored(west, late, above=first.revision)
+
+
+@pytest.mark.slow
+def test_two_histories_are_refused_before_anything_stops(bed, deploy):
+    west = start_with_backup(bed, deploy)
+    shipped(west)
+    segment = max(west.backups.glob("changes-*/*.gz"))
+    assert west.exec(west.pods[0], "snapshot", west.location).returncode == 0
+    segment.write_bytes(gzip.compress(gzip.decompress(segment.read_bytes()).replace(b"probe", b"other")))
+    with nothing_changes(west):
+        assert restore(west) == (3, "backup-diverged")
+    assert restore(west, source=f"file:{max(west.backups.glob('etcd-2*'))}") == COMPLETE
 
 
 @pytest.mark.slow
