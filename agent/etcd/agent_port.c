@@ -157,7 +157,7 @@ static struct shipping_report parse_changes(const json_t *status)
 {
     enum { FRESH_S = 10 };
     const json_t *snapshots = json_object_get(status, "snapshots"), *changes = json_object_get(snapshots, "changes");
-    bool is_fresh = number_of(json_object_get(status, "age_seconds"), "snapshot") < FRESH_S;
+    bool is_fresh = number_of(json_object_get(status, "age_seconds"), "snapshot") < (double)FRESH_S;
     const char *to = json_get_text(snapshots, "to");
     struct shipping_report report = {0};
 
