@@ -160,7 +160,7 @@ def tracked():
 def whitespace():
     breaches = []
     for path in tracked():
-        if path == "LICENSE" or path.startswith("tests/wire/") or path.endswith((".bin", ".wal", ".patch", ".diff", ".png", ".svg")):
+        if path == "LICENSE" or path.startswith("tests/wire/") or path.endswith((".age", ".bin", ".wal", ".patch", ".diff", ".png", ".svg")):
             continue                        # not ours to lay out: a licence, recorded bytes, patches
         with open(path, "rb") as source:
             data = source.read()
