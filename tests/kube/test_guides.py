@@ -120,7 +120,9 @@ def test_looking_and_alerts(follow):
     assert release.ids() == before
     rule = release.lab.get("prometheusrule", "etcd", "-n", release.namespace)
     alerts = [rule["alert"] for group in rule["spec"]["groups"] for rule in group["rules"]]
-    assert alerts == re.findall(r"^### (Etcd\w+)$", walk.guide.text, re.M)
+    documented = re.findall(r"^### (Etcd\w+)$", walk.guide.text, re.M)
+    documented.remove("EtcdContinuousBackupBehind")  # the chart has it only with snapshots.changes
+    assert alerts == documented
 
     follow("docs/maintenance.md", release.namespace)[0].run("Database space exceeded (NOSPACE alarm)")
     old = remove_member(release, "etcd-1")
