@@ -74,7 +74,7 @@ def loading(pods, seconds):
 
 def changes(pod):
     text = pod.probe("/status?own")[1]
-    return json.loads(text)["snapshots"].get("changes", {}) if text else {}
+    return (json.loads(text)["snapshots"] or {}).get("changes", {}) if text else {}
 
 
 def await_shipper(pods):

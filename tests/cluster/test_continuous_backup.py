@@ -62,7 +62,7 @@ def start(bed, pods):
 
 def changes(pod):
     text = pod.probe("/status?own")[1]
-    return json.loads(text)["snapshots"].get("changes", {}) if text else {}
+    return (json.loads(text)["snapshots"] or {}).get("changes", {}) if text else {}
 
 
 def warnings_of(pod):
