@@ -99,7 +99,7 @@ def bench_history(table, wanted, quick):
     if "r" in wanted:
         folds.folds(table, fresh_bed, quick)
     if "s" in wanted:
-        shipping.shipping(table, fresh_bed, "s", 2 if quick else 5)
+        shipping.shipping(table, fresh_bed, "s", 2 if quick else 12)
     if "t" in wanted:
         with fresh_bed("3.6") as bed:
             undelete.measure(table, bed, "t", 10_000 if quick else 100_000)
