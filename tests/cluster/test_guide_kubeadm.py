@@ -15,6 +15,7 @@ from bed.process import wait_until
 from test_versions import needs
 
 GUIDE, INSTALL = "docs/from-kubeadm.md", "docs/without-kubernetes.md"
+LINKED_STEPS = Walk("docs/migrate-machines.md", {})
 VERSION = "3.5"
 PKI = "/etc/kubernetes/pki"
 BOTH_ENDS, CLIENT = "serverAuth,clientAuth", "clientAuth"
@@ -150,9 +151,9 @@ def test_the_whole_way(sides):
     old, new = sides
     writer = write_through(old)
     walk = prepare(old, new)
-    walk.run("3. Run the preflight checks", *new)
-    walk.run("3. Run the preflight checks / Take a snapshot", new[0])
-    walk.run("4. Join the new machines", *new)
+    LINKED_STEPS.run("3. Run the preflight checks", *new)
+    LINKED_STEPS.run("3. Run the preflight checks / Take a snapshot", new[0])
+    LINKED_STEPS.run("4. Join the new machines", *new)
     walk.run("5. Switch the API servers", *old)
     walk.run("5. Switch the API servers / Update kubeadm-config", old[0])
     walk.run("6. Remove the old members", new[0])
@@ -195,11 +196,11 @@ def test_mistakes_and_the_way_back(sides):
     writer = write_through(old)
     walk = prepare(old, new)
     mistakes_are_named(walk, old, new[0])
-    walk.run("4. Join the new machines", *new[:2])
+    LINKED_STEPS.run("4. Join the new machines", *new[:2])
     walk.run("5. Switch the API servers", *old)
     walk.run("5. Switch the API servers / Update kubeadm-config", old[0])
     walk.run("5. Switch the API servers / Roll back", *old)
     walk.run("5. Switch the API servers / Restore kubeadm-config", old[0])
-    walk.run("4. Join the new machines / Roll back", *new[:2])
+    LINKED_STEPS.run("4. Join the new machines / Roll back", *new[:2])
     assert kubeadm_config(old) == yaml.safe_load(CLUSTER_CONFIGURATION)
     check(old, writer)

@@ -11,7 +11,7 @@ from bed.process import wait_until
 from test_guide_kubeadm import check, names, serves
 from test_versions import needs
 
-GUIDE = "docs/without-kubernetes.md"
+GUIDE, MIGRATION = "docs/without-kubernetes.md", "docs/migrate-machines.md"
 VERSION = "3.6"
 KIND = Machine if why_not() else Booted
 OLD_SETTINGS = """
@@ -48,21 +48,22 @@ def test_from_old_machines_to_new_ones(sides):
     clients = list(old)
     writer = Writer(lambda: [machine.client for machine in clients], pause=0.1)
     writer.start()
-    walk = Walk(GUIDE, {f"10.0.1.{i + 1}": machine for i, machine in enumerate(old)} | {f"10.0.0.{i + 1}": machine for i, machine in enumerate(new)})
+    walk = Walk(MIGRATION, {f"10.0.1.{i + 1}": machine for i, machine in enumerate(old)} | {f"10.0.0.{i + 1}": machine for i, machine in enumerate(new)})
     new[0].type_well("install -d -o etcd -m 700 /var/lib/etcd /var/lib/etcd/default && systemctl start etcd")  # as Debian's package does
-    walk.run("Migrate to new machines / Prepare the new machines", new[0])
-    walk.run("Install", *new, folder=ROOT)
+    walk.run("1. Prepare the new machines", new[0])
+    Walk(GUIDE, {}).run("Install", *new, folder=ROOT)
     for i, machine in enumerate(new):
         # The file that was installed has the guide's own address in it.
         machine.type_well(f"sed -i 's/10.0.0.1:/{new[0].ip}:/' /etc/etcd.env")
-        walk.run("Migrate to new machines / Configure", machine, **{"name=a": f"name={machine.name}", "ip=10.0.0.1": f"ip=10.0.0.{i + 1}"})
-    walk.run("Migrate to new machines / Check and take a snapshot", *new)
-    walk.run("Migrate to new machines / Join", *new)
+        walk.run("2. Configure the new machines", machine, **{"name=a": f"name={machine.name}", "ip=10.0.0.1": f"ip=10.0.0.{i + 1}"})
+    walk.run("3. Run the preflight checks", *new)
+    walk.run("3. Run the preflight checks / Take a snapshot", *new)
+    walk.run("4. Join the new machines", *new)
     clients[:] = new
-    walk.run("Migrate to new machines / Preview the removal", new[1])
-    walk.run("Migrate to new machines / Remove the old members", new[1])
-    walk.run("Migrate to new machines / Disable the old units", *old)
-    walk.run("Migrate to new machines / Update the endpoints", *new)
+    walk.run("6. Remove the old members", new[1])
+    walk.run("6. Remove the old members / Remove the members", new[1])
+    walk.run("6. Remove the old members / Disable the old units", *old)
+    walk.run("7. Update the endpoints", *new)
     assert not [machine.name for machine in old if machine.type("pgrep -x etcd").stdout]
     check(new, writer)
 
@@ -103,9 +104,9 @@ def test_found_leave_and_restore(machines):
         walk.run("Bootstrap the cluster", machine)
     wait_ready(*machines)
     put(machines[0], "early")
-    walk.run("Remove and rejoin a member (leave, and come back)", machines[2])
+    walk.run("Remove and rejoin a member", machines[2])
     assert names(machines[0]) == ["a", "b"]
-    walk.run("Remove and rejoin a member (leave, and come back) / Rejoin", machines[2])
+    walk.run("Remove and rejoin a member / Rejoin", machines[2])
     wait_ready(machines[2])
     assert names(machines[0]) == ["a", "b", "c"]
     walk.run("Restore", machines[0])

@@ -19,10 +19,11 @@ from release import ROOT
 
 READ_ME = ("README.md", "charts/etcd/README.md", "manifests/README.md")
 ALL = (*READ_ME, "docs/across-clusters.md", "docs/backup-restore.md", "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
-       "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/monitoring.md",
+       "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/migrate-manually.md",
+       "docs/migration-details.md", "docs/monitoring.md",
        "docs/plugin.md", "docs/scaling.md", "docs/security.md", "docs/storage.md", "docs/tls.md", "docs/troubleshooting.md", "docs/undo-a-delete.md",
        "docs/upgrades.md")
-BY_MACHINES = ("docs/from-kubeadm.md", "docs/without-kubernetes.md")  # typed on machines, by tests/cluster/test_guide*.py
+BY_MACHINES = ("docs/from-kubeadm.md", "docs/migrate-machines.md", "docs/without-kubernetes.md")  # typed on machines, by tests/cluster/test_guide*.py
 NOT_RUN = {  # blocks that no test runs as they stand, and why
     ("docs/without-kubernetes.md", "Install / Debian package"): "tests/packages/install-purge has its lines, in a system of their own",
     ("README.md", "Try it"): "make's own families, not a cluster's commands: .ci and `make check` run them",

@@ -32,7 +32,7 @@ def walk_in(space, folder, labs):
     env = guides.kubeconfig(folder / "kubeconfig", "default", **dict(zip(("west", "east", "north"), labs)))
     env["PATH"] = f"{PLUGINS}:{env.get('PATH', os.environ['PATH'])}"
     words = dict(zip(("WEST-ZONE", "EAST-ZONE", "NORTH-ZONE"), ZONES))
-    return guides.Walk(GUIDE, folder, env, {"NAMESPACE": space, **words}), [Release(lab, space) for lab in labs]
+    return guides.Walk(GUIDE, folder, env, {"NAMESPACE": space, "YOUR": "ghcr.io/etcd-usher", **words}), [Release(lab, space) for lab in labs]
 
 
 class Events:

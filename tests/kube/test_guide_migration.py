@@ -1,4 +1,4 @@
-"""docs/migrate-between-clusters.md, typed as it stands: on two linked clusters, from both kinds of source, while a client writes."""
+"""docs/migrate-manually.md, typed as it stands: on two linked clusters, from both kinds of source, while a client writes."""
 import shlex
 import shutil
 from pathlib import Path
@@ -58,7 +58,7 @@ def start(sides, tmp_path, source, plain):
     env = guides.kubeconfig(tmp_path / "kubeconfig", "default", west=west_lab, east=east_lab)
     domains = [f"{service}.{SPACE}.svc.{lab.alias}" for service, lab in ((source, west_lab), ("etcd-headless", east_lab))]
     kind = guides.Walk if plain else ProductionWalk
-    walk = kind("docs/migrate-between-clusters.md", tmp_path, env,
+    walk = kind("docs/migrate-manually.md", tmp_path, env,
                 {"NAMESPACE": SPACE, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1], "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.18"})
     west_lab.kubectl("create", "namespace", SPACE)
     west, east = Release(west_lab, SPACE, plain=plain), Release(east_lab, SPACE, plain=plain)

@@ -71,7 +71,7 @@ def read_page(town, machines, tmp_path, space):
     town.wait(lambda: all(is_up(address) for address in machines), "the old cluster answers", 60)
     env = guides.kubeconfig(tmp_path / "kubeconfig", "default", town=town)
     env["PATH"] = f"{BUILD}:{env['PATH']}"
-    walk = guides.Walk("docs/from-old-etcd.md", tmp_path, env, {"NAMESPACE": space})
+    walk = guides.Walk("docs/from-old-etcd.md", tmp_path, env, {"NAMESPACE": space, "YOUR": "ghcr.io/etcd-usher"})
     walk.words.update({f"10.0.0.{number}": address for number, address in enumerate(machines, 1)})
     (tmp_path / "join.yaml").write_text(walk.filled(walk.guide.files["join.yaml"]))
     return walk

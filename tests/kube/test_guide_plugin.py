@@ -189,20 +189,22 @@ def test_the_guide(sides):
     """Between two releases, typed as the guide has it: to the other side, and home again."""
     person, west, east = sides
     domains = [f"etcd-headless.{person.space}.svc.{release.lab.alias}" for release in (west, east)]
-    walk = ProductionWalk("docs/migrate-between-clusters.md", person.folder, person.env,
-                          {"NAMESPACE": person.space, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1],
-                           "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.18"})
+    walk = guides.Walk("docs/migrate-between-clusters.md", person.folder, person.env, {})
+    details = guides.Walk("docs/migration-details.md", person.folder, person.env, {})
+    manual = ProductionWalk("docs/migrate-manually.md", person.folder, person.env,
+                            {"NAMESPACE": person.space, "WEST-DOMAIN": domains[0], "EAST-DOMAIN": domains[1],
+                             "YOUR": "ghcr.io/etcd-usher", "WEST-VERSION": "v3.6.18"})
     west.install(3, **advertised(west))
     writer = east.write([west])
-    walk.run("Names and DNS")
-    walk.run("Install the target (the new side)")
-    walk.run("Migrate with the plugin / Dry run")
+    details.run("Both sites use the same names")
+    manual.run("Let the plugin do the steps")
+    walk.run("Preview the remaining steps")
     code, said = person.types("move", "--from=west", "--to=east", "--snapshot=none")
     assert code == 0 and "The migration is paused" in said, said  # nobody is there to be asked
     assert voters(west) == 6
     walk.run("Migrate with the plugin / Finish the migration")
     assert voters(east) == 3 and not west.pods()
-    walk.run("Migrate with the plugin / Roll back")
+    walk.run("Roll back")
     assert voters(west) == 3
     west.check(3, writer)
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")

@@ -48,6 +48,11 @@ def ours(release):
     return release.kubectl("get", "services,endpointslices,endpoints", "-l", "etcd-usher.io/names-of", "-o", "name").split()
 
 
+def install_target(walk):
+    walk.run("Migrate with the plugin / Generate the values")
+    walk.run("Migrate with the plugin / Install the target")
+
+
 def counted(writer, east, west):
     east.check(3, writer)
     assert not west.pods() and not ours(east) and not ours(west)
@@ -61,7 +66,8 @@ def test_the_guide(sides):
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
     writer = east.write([west])
     began = time.monotonic()
-    walk.run("Migrate with the plugin")
+    install_target(walk)
+    walk.run("Migrate with the plugin / Start the migration")
     assert voters(west) == 6
     assert not re.search(r"^ *(stop|warn)  |certificate-unreadable", walk.said, re.MULTILINE), "a correct cluster passes all checks"
     assert "WARNING: the DNS names of this migration point to pod addresses" in walk.said
@@ -107,9 +113,7 @@ def test_old_pods_restart_on_the_way(sides):
     person, west, east = sides
     writer = east.write([west])
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
-    for line in walk.guide.block("Migrate with the plugin").commands()[:2]:
-        done = walk.shell(line)
-        assert done.returncode == 0, done.stderr
+    install_target(walk)
     move = Terminal(person, "move", "--from=west", "--to=east", "--snapshot=none")
     try:
         west.lab.wait(lambda: "Have all clients switched?" in move.said or move.popen.poll() is not None, lambda: f"both sides serve: {move.said[-2000:]}", 300)
@@ -139,8 +143,7 @@ def test_bad_luck_on_the_way(sides):
     person, west, east = sides
     writer = east.write([west])
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
-    for line in walk.guide.block("Migrate with the plugin").commands()[:2]:
-        assert walk.shell(line).returncode == 0
+    install_target(walk)
     orders = ("move", "--from=west", "--to=east", "--snapshot=none")
     killed = Terminal(person, *orders)
     west.lab.wait(lambda: len(west.members()) > 3, lambda: f"somebody joins: {killed.said}", 300)
@@ -169,8 +172,7 @@ def test_where_names_cannot_be_made(sides):
     """A Service that is somebody else's is left alone; addresses that lead nowhere are said first, with what does."""
     person, west, east = sides
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
-    for line in walk.guide.block("Migrate with the plugin").commands()[:2]:
-        assert walk.shell(line).returncode == 0
+    install_target(walk)
     move = ("move", "--from=west", "--to=east", "--snapshot=none")
     east.kubectl("create", "service", "clusterip", "etcd", "--tcp=80")
     uid = east.kubectl("get", "service", "etcd", "-o", "jsonpath={.metadata.uid}")
@@ -197,13 +199,14 @@ def test_a_release_goes_and_comes_back(sides):
     person, west, east = sides
     writer = east.write([west])
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
-    walk.run("Migrate with the plugin")
+    install_target(walk)
+    walk.run("Migrate with the plugin / Start the migration")
     assert "--quota-backend-bytes=4294967296" in east.pods()["etcd-b-0"]["spec"]["containers"][0]["command"]
     walk.run("Migrate with the plugin / Finish the migration")
     assert not west.pods() and voters(east) == 3 and not ours(east)
     said = east.kubectl("exec", "etcd-b-0", "-c", "etcd", "--", "etcdctl", "--endpoints=http://etcd:2379", "endpoint", "health")
     assert "is healthy" in said
-    walk.run("Migrate with the plugin / Roll back")
+    walk.run("Roll back")
     assert voters(west) == 3 and not east.pods() and not ours(east) and not ours(west)
     west.check(3, writer)
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
@@ -225,22 +228,20 @@ def test_the_plan_and_the_way_back(sides):
     person, west, east = sides
     writer = east.write([west])
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
-    for line in walk.guide.block("Migrate with the plugin").commands()[:2]:
-        done = walk.shell(line)
-        assert done.returncode == 0, done.stderr
+    install_target(walk)
     before, ids = objects(west, east), west.ids()
-    plan = walk.run("Migrate with the plugin / Dry run")
+    plan = walk.run("Preview the remaining steps")
     assert scalings(plan) == [("east", "3"), ("west", "2"), ("west", "1"), ("west", "0")]
     east.lab.wait(lambda: objects(west, east) == before, lambda: f"the dry run leaves nothing behind: {objects(west, east)}", 60)
     assert voters(west) == 3 and not list(person.folder.glob("*.db"))
 
     code, said = person.types("move", "--from=west", "--to=east")
     assert code == 0 and "The migration is paused" in said and voters(west) == 6
-    walk.run("Migrate with the plugin / Roll back")
+    walk.run("Roll back")
     assert voters(west) == 3 and west.ids() == ids
 
     moved = walk.run("Migrate with the plugin / Finish the migration")
     assert scalings(moved) == scalings(plan) and voters(east) == 3
-    walk.run("Migrate with the plugin / Roll back")
+    walk.run("Roll back")
     assert not set(west.ids().values()) & set(ids.values()), "removed members rejoin with new IDs"
     counted(writer, west, east)
