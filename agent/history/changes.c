@@ -29,13 +29,6 @@ static struct admin_decision choose_member(struct admin_command *admin, void *se
     return snapshot_decide(&admin->facts, &(struct snapshot_request){0});
 }
 
-static bool save_piece(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
-{
-    struct atomic_file *file = self;
-
-    return atomic_file_has_space(file, bytes + left_bytes, err) && atomic_file_write(file, piece, bytes, err);
-}
-
 static bool save_snapshot(struct listing *listing, struct atomic_file *file, struct usher_error *err)
 {
     struct admin_command *admin = listing->admin;
@@ -51,7 +44,7 @@ static bool save_snapshot(struct listing *listing, struct atomic_file *file, str
         return false;
     }
     return admin->world->maintenance.snapshot(admin->world->self, endpoint->address,
-                                              &(struct snapshot_sink){file, save_piece}, by, err) ||
+                                              &(struct snapshot_sink){file, atomic_file_take}, by, err) ||
            usher_error_wrap(err, "cannot copy the database of %s to read its history", endpoint->address);
 }
 
@@ -112,7 +105,7 @@ static bool list_backup(struct listing *listing, const struct store_limits *limi
     struct timeline_request request = {.limits = limits, .target = settings->history.to};
     bool is_listed;
 
-    if (!history_open_store(settings, settings->history.from, &request.store, err))
+    if (!store_open_argument(settings->history.from, settings, &request.store, err))
         return false;
     is_listed = timeline_replay(&request, settings->history.from_revision, listing->scratch.directory, sink,
                                 &listing->first, err);

@@ -1,6 +1,5 @@
 #include "history_source.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -20,18 +19,6 @@ const char *scratch_parent(const struct settings *settings)
 bool scratch_open(const struct settings *settings, struct scratch *out, struct usher_error *err)
 {
     return scratch_create(scratch_parent(settings), out, err);
-}
-
-bool history_open_store(const struct settings *settings, const char *from, struct store **out_store,
-                        struct usher_error *err)
-{
-    char location[STORE_TEXT_BYTES], *file = NULL;
-
-    if (!store_location_is_intended(from) && (file = realpath(from, NULL)) == NULL)
-        return usher_error_errno(err, errno, "cannot read %s", from);
-    snprintf(location, sizeof location, "%s%s", file != NULL ? "file:" : "", file != NULL ? file : from);
-    free(file);
-    return store_open(location, settings, environ, out_store, err);
 }
 
 bool history_receive(const struct admin_command *admin, struct store_limits limits, const char *path,

@@ -1,4 +1,4 @@
-/* What `undelete` and `changes` need to read a backup: its store, and a directory for the temporary copy. */
+/* What `undelete` and `changes` need to read a backup: a directory for the temporary copy, and standard input. */
 #pragma once
 
 #include "usher/disk/scratch.h"
@@ -10,9 +10,6 @@ const char *scratch_parent(const struct settings *settings);
 /* scratch_create() in scratch_parent(). */
 USHER_MUST_CHECK bool scratch_open(const struct settings *settings, struct scratch *out, struct usher_error *err);
 
-/* Opens `from`, a file name or a backup location. Release it with store_close(). */
-USHER_MUST_CHECK bool history_open_store(const struct settings *settings, const char *from, struct store **out_store,
-                                         struct usher_error *err);
 /* Saves the snapshot on standard input as `path`. Sets *out_reason even on failure. */
 USHER_MUST_CHECK bool history_receive(const struct admin_command *admin, struct store_limits limits, const char *path,
                                       enum reason *out_reason, struct usher_error *err);

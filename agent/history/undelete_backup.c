@@ -42,7 +42,7 @@ static bool fetch(struct undelete *run, const char *from, struct store_limits li
     struct timeline_request request = {.limits = &limits, .target = settings->history.to, .cluster = run->cluster};
     bool is_fetched;
 
-    if (!history_open_store(settings, from, &request.store, err))
+    if (!store_open_argument(from, settings, &request.store, err))
         return false;
     is_fetched = timeline_fetch(&request, path, &run->source, err);
     if (!is_fetched)

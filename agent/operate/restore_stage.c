@@ -66,18 +66,11 @@ bool restore_open_source(struct restore_run *run, struct usher_error *err)
                : name_source(run, RESTORE_STDIN, err);
 }
 
-static bool take_piece(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
-{
-    struct atomic_file *file = self;
-
-    return atomic_file_has_space(file, bytes + left_bytes, err) && atomic_file_write(file, piece, bytes, err);
-}
-
 static bool copy_volume(const struct restore_run *run, const char *path, struct deadline deadline,
                         struct usher_error *err)
 {
     struct atomic_file file = {.fd = -1, .directory = -1};
-    const struct volume_sink sink = {&file, take_piece};
+    const struct volume_sink sink = {&file, atomic_file_take};
     bool is_copied = atomic_file_begin(&file, path, err) &&
                      volume_copy(run->admin->settings->data_dir, &sink, deadline, err) &&
                      atomic_file_commit(&file, err);

@@ -18,14 +18,7 @@
 
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
 {
-    const char *argument = admin->settings->operands[0];
-    char location[STORE_TEXT_BYTES], *path = NULL;
-
-    if (!store_location_is_intended(argument) && (path = realpath(argument, NULL)) == NULL)
-        return usher_error_errno(err, errno, "cannot read %s", argument);
-    snprintf(location, sizeof location, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : argument);
-    free(path);
-    return store_open(location, admin->settings, environ, out_store, err);
+    return store_open_argument(admin->settings->operands[0], admin->settings, out_store, err);
 }
 
 struct store_limits snapshot_limits(const struct admin_command *admin, struct deadline by)

@@ -1,9 +1,11 @@
 #include "usher/store/store.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "s3.h"
 #include "usher/disk/snapshot_file.h"
@@ -37,6 +39,18 @@ bool store_open(const char *text, const struct settings *settings, char *const e
     store_location_format(&store->location, store->written);
     *out_store = store;
     return true;
+}
+
+bool store_open_argument(const char *argument, const struct settings *settings, struct store **out_store,
+                         struct usher_error *err)
+{
+    char location[STORE_TEXT_BYTES], *path = NULL;
+
+    if (!store_location_is_intended(argument) && (path = realpath(argument, NULL)) == NULL)
+        return usher_error_errno(err, errno, "cannot read %s", argument);
+    snprintf(location, sizeof location, "%s%s", path != NULL ? "file:" : "", path != NULL ? path : argument);
+    free(path);
+    return store_open(location, settings, environ, out_store, err);
 }
 
 void store_close(struct store *store)

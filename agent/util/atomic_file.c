@@ -207,3 +207,8 @@ void atomic_file_close(struct atomic_file *file)
         close(file->directory);
     file->fd = file->directory = -1;
 }
+
+bool atomic_file_take(void *file, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err)
+{
+    return atomic_file_has_space(file, bytes + left_bytes, err) && atomic_file_write(file, piece, bytes, err);
+}

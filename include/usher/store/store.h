@@ -41,6 +41,9 @@ void store_note_progress(const struct store_limits *limits);
  * metadata service is contacted only if settings->s3.identity selects it. Release the store with store_close(). */
 USHER_MUST_CHECK bool store_open(const char *text, const struct settings *settings, char *const environment[],
                                  struct store **out_store, struct usher_error *err);
+/* Like store_open() with this process's environment, but also accepts the path of an existing file or directory. */
+USHER_MUST_CHECK bool store_open_argument(const char *argument, const struct settings *settings,
+                                          struct store **out_store, struct usher_error *err);
 void store_close(struct store *store); /* erases the secrets from memory; accepts NULL */
 const struct store_location *store_location(const struct store *store);
 

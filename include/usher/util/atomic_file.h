@@ -28,6 +28,9 @@ USHER_MUST_CHECK bool atomic_file_begin(struct atomic_file *file, const char *pa
 USHER_MUST_CHECK bool atomic_file_has_space(const struct atomic_file *file, uint64_t bytes, struct usher_error *err);
 USHER_MUST_CHECK bool atomic_file_write(struct atomic_file *file, const void *data, size_t bytes,
                                         struct usher_error *err);
+/* The two above as the `take` of a sink: `file` is a struct atomic_file, and `left_bytes` will follow this piece. */
+USHER_MUST_CHECK bool atomic_file_take(void *file, const void *piece, size_t bytes, uint64_t left_bytes,
+                                       struct usher_error *err);
 /* Syncs the complete file to disk and gives it its final name. */
 USHER_MUST_CHECK bool atomic_file_commit(struct atomic_file *file, struct usher_error *err);
 /* Like atomic_file_commit(), but fails instead of replacing a file that exists at the path. */
