@@ -99,9 +99,8 @@ static bool read_copy(struct undelete *run, const char *from, const char *path, 
         return false;
     if (run->source.skipped[0] != '\0')
         admin_print(admin, "warning: a segment is unusable, so other files take its place: %s", run->source.skipped);
-    if (run->source.ends_before_target)
-        admin_print(admin, "warning: the backup ends before that time: either the cluster was idle, or its later "
-                           "changes were not uploaded");
+    if (run->source.ends_before_target[0] != '\0')
+        admin_print(admin, "warning: %s", run->source.ends_before_target);
     fold.revision = run->source.revision;
     return (run->source.is_folded || snapshot_fold(&fold, err)) &&
            snapshot_history_replay(path, 1, fold.revision, &sink, err);

@@ -75,11 +75,8 @@ void snapshot_print_history(const struct admin_command *admin, const struct time
                     "warning: only this snapshot is used. To include the later changes in the segments beside it, add "
                     "--to-revision=%" PRIu64,
                     result->continues_to);
-    if (result->ends_before_target)
-        admin_print(admin,
-                    "warning: the backup ends before %s. It is unknown whether the cluster was idle until then, or "
-                    "whether changes after revision %" PRIu64 " were not uploaded",
-                    timeline_time_text(target->time_ms, time), result->revision);
+    if (result->ends_before_target[0] != '\0')
+        admin_print(admin, "warning: %s", result->ends_before_target);
     if (result->unknown_ttls > 0)
         admin_print(admin,
                     "warning: the backup lacks the TTL of %" PRIu64 " lease%s that ended after revision %" PRIu64

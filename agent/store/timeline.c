@@ -50,7 +50,8 @@ static bool resolve_time(struct backup *backup, struct usher_error *err)
             timeline_locate(&backup->timeline, goal->cluster, goal->time, is_read ? moment.next->last : moment.before);
     }
     goal->revision = moment.existed;
-    backup->result.ends_before_target = !moment.is_confirmed;
+    if (!moment.is_confirmed)
+        backup_warn_of_end(backup);
     return (backup->result.has_segments && moment.existed > 0 && !moment.has_later) ||
            backup_refuse_time(backup, moment.existed, err);
 }

@@ -210,3 +210,20 @@ bool backup_refuse_replay(struct backup *backup, uint64_t revision, uint64_t nex
         usher_error_next(err, "use --from-revision=%" PRIu64 ", or leave that flag out", next);
     return refuse(backup, REASON_TIMELINE_GAP, err);
 }
+
+/* A new cluster's backup begins with its first snapshot, which is later than the restore that created it. */
+void backup_warn_of_end(struct backup *backup)
+{
+    const struct cluster_id latest = timeline_choose_newest(&backup->timeline).cluster;
+    char *warning = backup->result.ends_before_target, time[TIMELINE_TIME_BYTES], id[ID_TEXT_BYTES];
+
+    snprintf(warning, sizeof backup->result.ends_before_target,
+             "the backup ends before %s. It is unknown whether the cluster was idle until then, or whether changes "
+             "after revision %" PRIu64 " were not uploaded",
+             timeline_time_text(backup->request.target.time_ms, time), backup->goal.revision);
+    if (!cluster_id_differs(latest, backup->goal.cluster))
+        return;
+    id_to_hex(latest.value, id);
+    text_append(warning, sizeof backup->result.ends_before_target, ". ",
+                "A restore may also have replaced it by then: the location has later backups of cluster %s", id);
+}

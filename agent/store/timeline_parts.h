@@ -57,6 +57,8 @@ USHER_MUST_CHECK bool backup_check_one_history(struct backup *backup, struct ush
 /* Adds to the error about a corrupt snapshot what an earlier one can restore. */
 void backup_advise_earlier(const struct backup *backup, const struct timeline_snapshot *corrupt,
                            struct usher_error *err);
+/* Sets result.ends_before_target. */
+void backup_warn_of_end(struct backup *backup);
 
 /* -- timeline_explain.c: each sets err and backup->refusal, and returns false -- */
 bool backup_refuse_plan(struct backup *backup, const struct timeline_plan *plan, struct usher_error *err);

@@ -208,6 +208,16 @@ def test_a_time_stops_before_the_first_change_at_or_after_it(location):
     assert location.refusal(before(1))[0] == "target-not-in-backup"
 
 
+def test_a_time_between_two_clusters_names_the_later_one(location):
+    location.add_snapshot(BASE)
+    location.add_segment(11, 20)
+    assert "replaced" not in location.write(before(30))["text"]
+    location.add_snapshot(LATER, cluster=OTHER)
+    result = location.write(before(30))
+    assert (result["revision"], result["cluster"]) == (20, f"{CLUSTER:x}") and result["ends_before_target"]
+    assert "replaced" in result["text"] and f"cluster {OTHER:x}" in result["text"]
+
+
 def test_a_location_without_segments(location):
     location.add_snapshot(BASE)
     newest = location.add_snapshot(LATER)

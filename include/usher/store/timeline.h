@@ -31,9 +31,8 @@ struct timeline_result {
     uint64_t unknown_ttls; /* the number of leases that got FOLD_UNKNOWN_TTL_S */
     bool has_segments;     /* the backup has segments of that cluster, read or not */
     bool is_folded;        /* false: the file is the base, unchanged, with its history */
-    /* The backup ends before the target time. Either the cluster was idle, or its later changes were not uploaded. */
-    bool ends_before_target;
-    struct store_result stored;      /* of the base */
+    char ends_before_target[MESSAGE_BYTES / 4]; /* the warning that the backup ends before the time; "" = it does not */
+    struct store_result stored;                 /* of the base */
     char skipped[MESSAGE_BYTES / 4]; /* why a segment was unusable, and other files were read instead; "" = none was */
 };
 
