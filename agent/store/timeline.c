@@ -325,6 +325,7 @@ bool timeline_replay(const struct timeline_request *request, uint64_t first, con
 {
     struct backup *backup = begin(request, err);
     uint64_t oldest = 0;
+    size_t unreadable_count;
     bool is_done;
 
     if (backup == NULL)
@@ -332,8 +333,12 @@ bool timeline_replay(const struct timeline_request *request, uint64_t first, con
     snprintf(backup->path, sizeof backup->path, "%s/.usher-history-%ld.db", directory, (long)getpid());
     backup->hides_copy = true;
     is_done = backup_open(backup, err) && resolve(backup, first, err) && find_oldest(backup, &oldest, err);
+    unreadable_count = backup->unreadable_count;
     first = first == 0 ? oldest : first > EMPTY_REVISION ? first : EMPTY_REVISION + 1;
     is_done = is_done && replay_from(backup, first, sink, err);
+    if (!is_done && backup->unreadable_count > unreadable_count) /* its checksum comes after its changes */
+        usher_error_next(err, "do not rely on what was listed from that file. Move it out of the location, and run "
+                              "this again: other files may have the same changes");
     if (is_done)
         *out_first = first;
     end(backup);

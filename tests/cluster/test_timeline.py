@@ -315,6 +315,19 @@ def test_changes_come_from_segments_and_from_snapshots_in_between(location):
     assert revisions("--from-revision=20") == ([*range(20, LAST + 1)], 0)
 
 
+@pytest.mark.parametrize("damage", [truncate, flip_a_bit])
+def test_changes_name_a_corrupt_segment_and_the_way_past_it(location, damage):
+    def changes():
+        return location.run("changes", f"--from={location.text}", f"--data-dir={location.out.parent}")
+    corrupt = location.fill()[31]
+    location.add_segment(25, 45, delay_s=5)
+    damage(corrupt)
+    failed = changes()
+    assert failed.returncode != 0 and corrupt.name in failed.stderr and "Move it out" in failed.stderr, failed
+    corrupt.unlink()
+    assert f"revisions {BASE + 1} to {LAST}" in changes().stdout
+
+
 def test_an_error_of_the_object_store_is_not_a_gap(location):
     """Advice to give up the later changes would be wrong."""
     location.fill()
