@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "s3.h"
+#include "usher/store/segment.h"
 #include "usher/util/bounded_text.h"
 
 enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200, NAME_LIST_MAX = 1000 * 1000 };
@@ -69,6 +70,7 @@ struct sample {
         int64_t rank;
     } items[SHOWN_MAX + 1];
     size_t shown_count, count;
+    bool has_segments;
 };
 
 static bool add_to_sample(void *self, const struct folder_item *item, struct usher_error *err)
@@ -78,6 +80,10 @@ static bool add_to_sample(void *self, const struct folder_item *item, struct ush
     size_t at = sample->shown_count;
 
     (void)err;
+    if (item->is_folder && segment_folder_read(item->name, &(struct cluster_id){0})) {
+        sample->has_segments = true;
+        return true;
+    }
     for (; at > 0 && sample->items[at - 1].rank <= rank; at--)
         sample->items[at] = sample->items[at - 1];
     snprintf(sample->items[at].name, SHOWN_NAME_BYTES, "%s%s", item->name, item->is_folder ? "/" : "");
@@ -102,7 +108,12 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
     store->result.reason = sample.count == 0 ? REASON_STORE_NOT_FOUND : REASON_STORE_AMBIGUOUS;
     if (sample.count == 0) {
         usher_error_set(err, "there is no snapshot in %s", location);
-        usher_error_seen(err, "the location is empty");
+        usher_error_seen(err, "%s",
+                         sample.has_segments ? "it has only the segments of a continuous backup"
+                                             : "the location is empty");
+        if (sample.has_segments)
+            return usher_error_next(err, "segments cannot be restored without the snapshot that they continue. If "
+                                         "the cluster still runs, take a snapshot now");
         return usher_error_next(
             err, "check it for typos%s",
             is_denied ? "; if it names one object, the credentials may not read that, or it is archived" : "");

@@ -229,6 +229,12 @@ def test_a_location_without_segments(location):
     assert location.write("--to-revision=5")["revision"] == 5
 
 
+def test_segments_alone_are_not_offered_as_a_snapshot(location):
+    location.add_segment(11, 20)
+    result = location.ask("--check")
+    assert not result["ok"] and "only the segments" in result["message"] and "changes-" not in result["message"], result
+
+
 def test_a_named_snapshot_uses_its_segments_only_for_a_target(location):
     location.fill()
     named = location.add_snapshot(BASE)
