@@ -69,7 +69,7 @@ static enum usher_exit receive(const struct arguments *arguments)
     if (arguments->wants_json && !is_done)
         store_print_failure(stdout, location, result.reason, err.text);
     else if (arguments->wants_json)
-        is_done = store_print_result(stdout, location, &result, NULL, &err);
+        is_done = store_print_result(stdout, location, &result, NULL, 0, &err);
     else if (is_done)
         puts(location);
     return command_end("receive", is_done ? USHER_EXIT_DONE : err.exit, &err);

@@ -139,7 +139,8 @@ enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_e
     if (admin_wants_json(admin) && !is_intact)
         store_print_failure(stdout, location, result.reason, err->text);
     else if (admin_wants_json(admin))
-        is_intact = store_print_result(stdout, location, &result, space_warning, err);
+        is_intact = store_print_result(stdout, location, &result, space_warning,
+                                       history.has_segments ? history.revision : 0, err);
     else if (is_intact)
         print_result(admin, location, &result, space_warning);
     if (is_intact && !admin_wants_json(admin))

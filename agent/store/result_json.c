@@ -20,14 +20,15 @@ static bool print_line(FILE *to, json_t *object)
 }
 
 bool store_print_result(FILE *to, const char *location, const struct store_result *result, const char *space_warning,
-                        struct usher_error *err)
+                        uint64_t restorable_revision, struct usher_error *err)
 {
     char sum[STORE_SUM_TEXT_BYTES];
 
-    return print_line(to, json_pack("{sb so sI ss ss sb so*}", "ok", 1, "place", foreign_text(location), "bytes",
+    return print_line(to, json_pack("{sb so sI ss ss sb so* so*}", "ok", 1, "place", foreign_text(location), "bytes",
                                     (json_int_t)result->bytes, "sha256", store_sum_text(result->sum, sum), "reason",
                                     reason_name(result->reason), "bare_database", result->is_bare, "space_warning",
-                                    space_warning != NULL ? foreign_text(space_warning) : NULL)) ||
+                                    space_warning != NULL ? foreign_text(space_warning) : NULL, "restorable_revision",
+                                    restorable_revision > 0 ? json_integer((json_int_t)restorable_revision) : NULL)) ||
            usher_error_set(err, "cannot write the result");
 }
 

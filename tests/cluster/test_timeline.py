@@ -141,7 +141,7 @@ def test_the_newest_change_is_the_default(location):
     result = location.write()
     assert (result["revision"], result["segments"], result["time"]) == (LAST, 5, "2024-02-29T12:00:15Z")
     location.assert_written(LAST)
-    assert location.ask("--check")["ok"] and location.spans("ranges") == [(BASE, LAST)] and location.spans("gaps") == []
+    assert location.ask("--check")["restorable_revision"] == LAST and location.spans("ranges") == [(BASE, LAST)] and location.spans("gaps") == []
     assert "restorable" in location.run("snapshot", location.text, "--list").stdout
 
 
