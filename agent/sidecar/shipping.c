@@ -14,7 +14,6 @@ enum {
     ASK_MS = 500,
     ELECTION_MS = 3000, /* a longer election only causes a handover */
     RETRY_MS = 2 * SHIPPING_TURN_MS,
-    DIVERGED_POLLS = 3, /* the status in a poll may be older than its linearizable read, but not than the last poll's */
 };
 
 struct memory {
@@ -25,8 +24,7 @@ struct memory {
     struct shipping_progress saved;
     bool is_loaded;
     int64_t ask_at_ms, ask_all_at_ms, occupied_at_ms;
-    uint64_t ahead; /* a backed-up revision that the cluster has not shown for `ahead_polls` */
-    unsigned ahead_polls;
+    struct shipping_lead lead;
 
     /* -- our shipper -- */
     uint64_t started_after;
@@ -105,26 +103,20 @@ static void ask_others(struct memory *memory, const struct iteration *iteration,
     ask(memory, iteration, (struct member_id){0});
 }
 
-/* The verdict is permanent, so the other members must confirm it. */
 static void check_divergence(struct memory *memory, const struct iteration *iteration)
 {
-    struct shipping_progress *progress = &memory->facts.progress;
-    uint64_t revision = memory->facts.revision;
     struct message message;
+    uint64_t revision;
 
-    if (revision >= memory->ahead) {
-        memory->ahead = progress->shipped > progress->restorable ? progress->shipped : progress->restorable;
-        memory->ahead_polls = 0;
-        return;
-    }
-    if (progress->has_diverged || ++memory->ahead_polls < DIVERGED_POLLS)
+    if (!shipping_suspects_divergence(&memory->lead, &memory->facts))
         return;
     revision = cluster_view_revision(iteration_poll_all(iteration).view, iteration->cluster);
-    if (revision == 0 || revision >= memory->ahead)
+    if (!shipping_has_diverged(&memory->lead, revision))
         return;
-    progress->has_diverged = true;
+    memory->facts.progress.has_diverged = true;
     message_set_reason(&message, REASON_SHIPPING_DIVERGED);
-    message_seen(&message, "the backup has revision %" PRIu64 ", and the cluster %" PRIu64, memory->ahead, revision);
+    message_seen(&message, "the backup has revision %" PRIu64 ", and the cluster %" PRIu64, memory->lead.revision,
+                 revision);
     usher_warn(iteration->usher, REASON_SHIPPING_DIVERGED, "ContinuousBackupDiverged", &message);
 }
 
@@ -350,8 +342,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         ask_others(memory, iteration, now_ms);
     else if (!facts->is_fit)
         memory->others.count = 0;
-    if (facts->revision > 0)
-        check_divergence(memory, iteration);
+    check_divergence(memory, iteration);
     if (member_id_is_known(shipping_other_shipper(&memory->others)) || facts->progress.restorable == 0 ||
         !facts->is_fit)
         memory->occupied_at_ms = now_ms;

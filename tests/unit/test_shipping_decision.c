@@ -167,6 +167,30 @@ static void the_lag_is_never_understated(void **state)
     assert_int_equal(shipping_lag_update(&lag, &facts, INT32_MAX), -1);
 }
 
+static void divergence_needs_three_polls_and_a_known_revision(void **state)
+{
+    struct shipping_lead lead = {0};
+
+    (void)state;
+    facts.revision = 150;
+    for (int i = 0; i < 3; i++)
+        assert_false(shipping_suspects_divergence(&lead, &facts));
+    facts.revision = 0;
+    assert_false(shipping_suspects_divergence(&lead, &facts));
+    facts.revision = 199;
+    assert_true(shipping_suspects_divergence(&lead, &facts));
+    assert_true(shipping_has_diverged(&lead, 199));
+    assert_false(shipping_has_diverged(&lead, 200));
+    assert_false(shipping_has_diverged(&lead, 0));
+
+    lead = (struct shipping_lead){0};
+    for (uint64_t revision = 200; revision < 210; revision++) { /* each status is one poll behind the backup */
+        facts.revision = revision - 1;
+        facts.progress.shipped = revision;
+        assert_false(shipping_suspects_divergence(&lead, &facts));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,6 +200,7 @@ int main(void)
         cmocka_unit_test_setup(of_two_shippers_one_stops, set_up),
         cmocka_unit_test_setup(a_shipper_that_falls_behind_stops, set_up),
         cmocka_unit_test_setup(unscheduled_snapshots_are_rate_limited, set_up),
+        cmocka_unit_test_setup(divergence_needs_three_polls_and_a_known_revision, set_up),
         cmocka_unit_test_setup(the_lag_is_never_understated, set_up),
     };
 

@@ -151,3 +151,22 @@ int64_t shipping_lag_update(struct shipping_lag *lag, const struct shipping_fact
 }
 
 bool shipping_is_late(int64_t lag_ms, int64_t every_ms) { return lag_ms > 3 * every_ms + LATE_MS; }
+
+/* The status in a poll may be older than its linearizable read, but not than the previous poll's. */
+enum { DIVERGED_POLLS = 3 };
+
+bool shipping_suspects_divergence(struct shipping_lead *lead, const struct shipping_facts *facts)
+{
+    if (facts->revision == 0)
+        return false;
+    if (facts->revision >= lead->revision) {
+        *lead = (struct shipping_lead){.revision = higher(facts->progress.shipped, facts->progress.restorable)};
+        return false;
+    }
+    return !facts->progress.has_diverged && ++lead->polls >= DIVERGED_POLLS;
+}
+
+bool shipping_has_diverged(const struct shipping_lead *lead, uint64_t highest_revision)
+{
+    return highest_revision > 0 && highest_revision < lead->revision;
+}

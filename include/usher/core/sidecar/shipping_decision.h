@@ -90,6 +90,18 @@ struct shipping_decision shipping_decide(const struct shipping_facts *facts);
 bool shipping_wants_snapshot(const struct shipping_facts *facts, uint64_t auth_revision, int64_t since_ours_ms,
                              int64_t since_any_ms);
 
+/* --- a backup that is ahead of its cluster --- */
+/* A backed-up revision that the cluster has not shown in `polls` polls. Starts zeroed. */
+struct shipping_lead {
+    uint64_t revision;
+    unsigned polls;
+};
+
+/* Notes facts->revision. True if the backup has been ahead for longer than a stale status explains. */
+bool shipping_suspects_divergence(struct shipping_lead *lead, const struct shipping_facts *facts);
+/* The verdict is permanent, so it needs the highest revision of a fresh poll of all members; 0 = unknown. */
+bool shipping_has_diverged(const struct shipping_lead *lead, uint64_t highest_revision);
+
 /* --- the lag, by one clock --- */
 enum { SHIPPING_MARKS_MAX = 16 };
 
