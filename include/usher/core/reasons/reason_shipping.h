@@ -15,5 +15,6 @@
       "run `etcd-usher status` on each member to see why its uploads or snapshots fail")                               \
     X(1644, SHIPPING_DIVERGED, "changes-diverged", "Continuous backup",                                                \
       "the continuous backup has stopped: it has a higher revision than the cluster",                                  \
-      "the cluster has lost writes that the backup has, as after a start from older volumes. Either restore the "      \
-      "backup, or keep the cluster's data and set --snapshot-to (chart: snapshots.to) to a new location")
+      "the cluster has lost writes that the backup has, as after a start from older volumes. To keep the cluster's "   \
+      "data, set --snapshot-to (chart: snapshots.to) to a new location. A restore of the backup would discard all "    \
+      "writes since that start, so save a snapshot to a file first")
