@@ -143,11 +143,13 @@ static void suggest_undelete(const struct admin_command *admin, const struct cha
 
     admin_print(admin, "The largest delete: %" PRIu64 " %s deleted at revision %" PRIu64 ".", deleted->deletes,
                 deleted->deletes == 1 ? "key was" : "keys were", deleted->revision);
-    admin_print(
-        admin, "To see what undoing it would write: etcd-usher undelete %s%s --to-revision=%" PRIu64 "%s%s%s --dry-run",
-        is_operand ? "" : "--prefix=", key_text(deleted->prefix, bytes, key), deleted->revision - 1,
-        from[0] != '\0' ? " --from=" : "", from[0] != '\0' ? key_text(from, strlen(from), source) : "",
-        admin->settings->encoding.key_file[0] != '\0' ? " --decryption-key=FILE" : "");
+    admin_print(admin,
+                "To see what undoing it would write, use the same connection flags%s: etcd-usher undelete %s%s "
+                "--to-revision=%" PRIu64 "%s%s%s --dry-run",
+                strcmp(from, "-") == 0 ? " and standard input" : "",
+                is_operand ? "" : "--prefix=", key_text(deleted->prefix, bytes, key), deleted->revision - 1,
+                from[0] != '\0' ? " --from=" : "", from[0] != '\0' ? key_text(from, strlen(from), source) : "",
+                admin->settings->encoding.key_file[0] != '\0' ? " --decryption-key=FILE" : "");
 }
 
 static void print_summary(const struct listing *listing)
