@@ -7,7 +7,9 @@
 
 #include "restore_parts.h"
 #include "snapshot_location.h"
+#include "usher/core/sidecar/shipping_decision.h"
 #include "usher/disk/snapshot_file.h"
+#include "usher/record/shipping_json.h"
 #include "usher/util/atomic_file.h"
 
 /* The object store may have been on the lost nodes, and a rescue lists it only for comparison. */
@@ -119,8 +121,24 @@ static void add_changes(struct restore_run *run, const struct timeline *timeline
     }
 }
 
-/* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed. */
-static void list_location(struct restore_run *run, struct store *store, const char *location)
+/* With write-only credentials, only this volume knows how far the continuous backup reaches. */
+static void add_uploaded_changes(struct restore_run *run, const char *location)
+{
+    const struct settings *settings = run->admin->settings;
+    struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
+    struct shipping_progress progress;
+
+    if (!shipping_file_read(settings->data_dir, ours, shipping_location_id(settings->snapshot_to), &progress))
+        return;
+    if (progress.shipped > run->facts.highest_backup)
+        run->facts.highest_backup = progress.shipped;
+    add_source(run, &(struct restore_source){.is_continuous = true, .cluster = ours, .revision = progress.restorable},
+               location);
+}
+
+/* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed.
+ * Returns false if the location cannot be listed. */
+static bool list_location(struct restore_run *run, struct store *store, const char *location)
 {
     const struct store_limits limits =
         snapshot_limits(run->admin, deadline_in_ms(run->facts.mode == RESTORE_FROM_VOLUME ? RESCUE_LIST_MS : LIST_MS));
@@ -130,9 +148,10 @@ static void list_location(struct restore_run *run, struct store *store, const ch
     struct usher_error err = {0};
     struct timeline timeline = {0};
     size_t count = 0;
+    bool is_listed = store_list(store, &limits, &entries, &count, &err) &&
+                     snapshot_list_segments(store, &limits, entries, count, &timeline, &err);
 
-    if (!store_list(store, &limits, &entries, &count, &err) ||
-        !snapshot_list_segments(store, &limits, entries, count, &timeline, &err))
+    if (!is_listed)
         admin_print(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, err.text);
     for (size_t i = 0; i < count; i++) {
         if (strcmp(entries[i].location, run->facts.chosen.name) == 0 && !run->history.is_folded)
@@ -148,6 +167,7 @@ static void list_location(struct restore_run *run, struct store *store, const ch
     add_changes(run, &timeline, location);
     timeline_free(&timeline);
     free(entries);
+    return is_listed;
 }
 
 void restore_list_backups(struct restore_run *run)
@@ -165,18 +185,19 @@ void restore_list_backups(struct restore_run *run)
                    &(struct restore_source){.cluster = run->history.cluster, .revision = run->history.base_revision},
                    run->history.base);
     if (run->store != NULL)
-        list_location(run, run->store, run->folder);
+        (void)list_location(run, run->store, run->folder);
     if (settings->snapshot_to[0] == '\0')
         return;
     if (!store_open(settings->snapshot_to, settings, environ, &scheduled, &err)) {
         if (strcmp(settings->snapshot_to, run->folder) != 0)
             admin_print(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s",
                         settings->snapshot_to, err.text);
+        add_uploaded_changes(run, settings->snapshot_to);
         return;
     }
     store_location_format(store_location(scheduled), text);
-    if (strcmp(text, run->folder) != 0)
-        list_location(run, scheduled, text);
+    if (strcmp(text, run->folder) != 0 && !list_location(run, scheduled, text))
+        add_uploaded_changes(run, text);
     store_close(scheduled);
 }
 

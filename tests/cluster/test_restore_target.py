@@ -2,6 +2,7 @@
 import datetime
 import gzip
 import json
+import shutil
 import subprocess
 
 import pytest
@@ -206,3 +207,23 @@ def test_a_rescue_is_rewound(bed, deploy):
     assert_restored(west, wanted, above=last)
     restored = Cluster.of(west.pods[0])
     assert restore(west, target, "--allow-older", source="--from-volume") == COMPLETE and Cluster.of(west.pods[0]) == restored
+
+
+@pytest.mark.slow
+def test_a_rescue_with_write_only_credentials_knows_of_newer_changes(bed, deploy, s3):  # noqa: F811
+    west = start_with_backup(bed, deploy, 3, "s3://backups/west", **s3.env(KEY))
+    survivor, older = west.pods[0], bed.folder / "older"
+    west.scale_to_zero()
+    shutil.copytree(survivor.data / "member", older)
+    west.env |= s3.env()
+    west.start()
+    newest = [put(survivor, f"only-in-the-backup-{number}") for number in range(3)][-1]
+    progress = survivor.data / "usher-changes.json"
+    wait_until(lambda: json.loads(progress.read_text())["progress"]["restorable_revision"] == newest, progress.read_text)
+    west.lose_nodes(*west.pods)
+    shutil.rmtree(survivor.data / "member")
+    older.rename(survivor.data / "member")
+    west.replace_volumes(*west.pods[1:])
+    west.return_nodes(survivor)
+    wait_until(lambda: check(west, "--from-volume")[1]["reason"] == "restore-older", lambda: check(west, "--from-volume"))
+    assert f"the continuous backup in {west.location} (revision {newest}," in check(west, "--from-volume")[1]["message"]
