@@ -8,6 +8,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "usher/disk/password.h"
+#include "usher/util/typed_text.h"
+
 bool command_wants_help(int argc, char *const argv[])
 {
     for (int i = 1; i < argc; i++)
@@ -32,6 +35,31 @@ static void warn_of_typos(void)
     }
 }
 
+/* These settings work, but perhaps not as intended. A refusal would stop a cluster that runs with them. */
+static void warn_of_surprises(enum settings_command command, const struct settings *settings)
+{
+    static const char *const switches[] = {"AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"};
+    const char *oddity = command == SETTINGS_FOR_SIDECAR ? password_oddity(&settings->tls) : NULL;
+    bool has_endpoint = settings->s3.endpoint[0] != '\0' || settings->s3.identity == S3_IDENTITY_GKE;
+    struct message warning;
+
+    if (oddity != NULL) {
+        message_set(&warning, "the password of --user %s, so other clients may fail to log in with it", oddity);
+        message_next(&warning, "first set the intended password with `etcdctl user passwd`. Then save exactly that "
+                               "password in the file or Secret, in UTF-8 without a byte-order mark");
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
+    for (size_t i = 0; i < sizeof switches / sizeof switches[0] && has_endpoint && !settings->is_scheduled; i++) {
+        const char *value = getenv(switches[i]);
+        if (value == NULL || typed_text_switch(value) == TRI_NO)
+            continue;
+        message_set(&warning, "%s does not apply to S3, because --s3-endpoint or --s3-identity=gke selects the server",
+                    switches[i]);
+        message_next(&warning, "check that this server is the intended one, or remove one of the two settings");
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
+}
+
 enum usher_exit command_run(enum settings_command command, const char *name, int argc, char *argv[],
                             enum usher_exit (*run)(const struct settings *settings, const char *name))
 {
@@ -44,6 +72,7 @@ enum usher_exit command_run(enum settings_command command, const char *name, int
     if (settings_read(command, argc, argv, environ, settings, &err)) {
         log_setup(settings->log_format, settings->log_level, name);
         warn_of_typos();
+        warn_of_surprises(command, settings);
         result = run(settings, argv[0]);
     } else {
         warn_of_typos();

@@ -9,7 +9,7 @@
 #include "usher/core/operate/preflight_findings.h"
 #include "usher/join/facts_json.h"
 #include "usher/join/message.h"
-#include "usher/util/text_file.h"
+#include "usher/util/typed_text.h"
 
 enum { FACTS_FILE_BYTES = 4 * 1024 * 1024 };
 
@@ -163,13 +163,14 @@ static enum text_file_state read_facts(const char *path, struct bounded_text *te
     size_t count;
 
     if (strcmp(path, "-") != 0)
-        return text_file_read(path, FACTS_FILE_BYTES, text, err);
+        return typed_text_read(path, FACTS_FILE_BYTES, text, err);
     while ((count = fread(buffer, 1, sizeof buffer, stdin)) > 0)
         if (!bounded_text_add(text, buffer, count)) {
             usher_error_set(err, "the input is longer than %d bytes", FACTS_FILE_BYTES);
             return TEXT_FILE_UNREADABLE;
         }
-    return TEXT_FILE_READ;
+    return typed_text_decode(text) || usher_error_set(err, "the input is too long") ? TEXT_FILE_READ
+                                                                                    : TEXT_FILE_UNREADABLE;
 }
 
 static enum usher_exit explain_file(const char *path)

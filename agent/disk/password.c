@@ -3,6 +3,7 @@
 #include <crypt.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <openssl/crypto.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,26 +11,77 @@
 
 #include "usher/disk/data_health.h"
 #include "usher/disk/snapshot_checksum.h"
-#include "usher/util/text_file.h"
+#include "usher/util/typed_text.h"
 
-bool password_read(const struct tls_settings *settings, char out[NAME_BYTES])
+enum { FILE_BYTES = 4 * NAME_BYTES }; /* UTF-16 is longer */
+
+/* etcd's API takes only UTF-8. */
+static bool copy_password(const char *text, const char *ends, char out[NAME_BYTES])
 {
-    struct bounded_text text = {.max_bytes = NAME_BYTES - 1};
+    size_t length = strcspn(text, ends);
+    json_t *utf8 = length > 0 && length < NAME_BYTES ? json_stringn(text, length) : NULL;
+
+    if (utf8 == NULL)
+        return false;
+    OPENSSL_cleanse((char *)json_string_value(utf8), length);
+    json_decref(utf8);
+    memcpy(out, text, length);
+    out[length] = '\0';
+    return true;
+}
+
+bool password_forms_read(const struct tls_settings *settings, struct password_forms *out, struct usher_error *err)
+{
+    const char *path = settings->password_file;
+    struct bounded_text text = {.max_bytes = FILE_BYTES};
+    enum text_file_state state;
     bool is_read;
 
-    if (settings->password_file[0] == '\0') {
-        memcpy(out, settings->password, NAME_BYTES);
-        return out[0] != '\0';
+    *out = (struct password_forms){0};
+    if (path[0] == '\0') {
+        (void)copy_password(typed_text_skip_mark(settings->password), "\r\n", out->form[1]);
+        is_read = copy_password(settings->password, "", out->form[0]) ||
+                  usher_error_set(err, "the password is empty, or is not UTF-8");
+    } else if ((state = text_file_read(path, FILE_BYTES, &text, err)) == TEXT_FILE_READ) {
+        (void)copy_password(bounded_text_c(&text), "\r\n", out->form[1]);
+        is_read =
+            (typed_text_decode(&text) && copy_password(bounded_text_c(&text), "\r\n", out->form[0])) ||
+            usher_error_set(err, "the password file's first line is empty, too long, or not UTF-8 or UTF-16: %s", path);
+    } else {
+        is_read = state == TEXT_FILE_ABSENT && usher_error_set(err, "the password file does not exist: %s", path);
     }
-    is_read = text_file_read(settings->password_file, NAME_BYTES - 1, &text, NULL) == TEXT_FILE_READ;
-    if (is_read) {
-        size_t length = strcspn(bounded_text_c(&text), "\r\n");
-        memcpy(out, bounded_text_c(&text), length);
-        out[length] = '\0';
+    if (text.data != NULL)
         OPENSSL_cleanse(text.data, text.length_bytes);
-    }
     bounded_text_done(&text);
-    return is_read && out[0] != '\0';
+    out->count = out->form[1][0] != '\0' && strcmp(out->form[0], out->form[1]) != 0 ? 2 : 1;
+    return is_read;
+}
+
+bool password_read(const struct tls_settings *settings, size_t form, char out[NAME_BYTES], struct usher_error *err)
+{
+    struct password_forms forms;
+    bool is_read = password_forms_read(settings, &forms, err);
+
+    if (is_read)
+        memcpy(out, forms.form[form % forms.count], NAME_BYTES);
+    OPENSSL_cleanse(&forms, sizeof forms);
+    return is_read;
+}
+
+/* The texts are short, because they share one field with etcd's error. */
+const char *password_oddity(const struct tls_settings *settings)
+{
+    struct password_forms forms;
+    bool is_read = password_forms_read(settings, &forms, NULL);
+    const char *oddity = NULL;
+
+    if (is_read && forms.count > 1)
+        oddity = settings->password_file[0] == '\0' ? "has a byte-order mark or line end"
+                                                    : "has a byte-order mark or is UTF-16";
+    else if (is_read && typed_text_hint(forms.form[0]) != NULL)
+        oddity = "has quotes or spaces around it";
+    OPENSSL_cleanse(&forms, sizeof forms);
+    return oddity;
 }
 
 /* Hashes `password` with the cost and the salt of the hash `like`. */
@@ -47,24 +99,35 @@ static bool hash_like(const char *password, const char *like, char out[PASSWORD_
     return is_hashed;
 }
 
+static enum tri matches_hash(const struct password_forms *forms, const char *stored)
+{
+    char hash[PASSWORD_HASH_BYTES];
+
+    for (size_t i = 0; i < forms->count; i++) {
+        if (!hash_like(forms->form[i], stored, hash))
+            return TRI_UNKNOWN;
+        if (strcmp(hash, stored) == 0)
+            return TRI_YES;
+    }
+    return TRI_NO;
+}
+
 enum tri password_matches_snapshot(const struct tls_settings *settings, const char *path)
 {
-    char password[NAME_BYTES], hash[PASSWORD_HASH_BYTES];
+    struct password_forms forms;
     struct stored_password stored;
     enum tri matches = TRI_UNKNOWN;
 
-    if (settings->user[0] != '\0' && password_read(settings, password))
+    if (settings->user[0] != '\0' && password_forms_read(settings, &forms, NULL))
         matches = data_file_password(path, settings->user, &stored);
-    if (matches == TRI_YES && !hash_like(password, stored.hash, hash))
-        matches = TRI_UNKNOWN;
-    if (matches == TRI_YES && strcmp(hash, stored.hash) != 0)
-        matches = TRI_NO;
-    OPENSSL_cleanse(password, sizeof password);
+    if (matches == TRI_YES)
+        matches = matches_hash(&forms, stored.hash);
+    OPENSSL_cleanse(&forms, sizeof forms);
     return matches;
 }
 
 /* A hash has a fixed length, so nothing else in the database moves. Keeping the salt makes the result repeatable. */
-static bool reset_user(int fd, const char *path, const char *user, const char *password,
+static bool reset_user(int fd, const char *path, const char *user, const struct password_forms *forms,
                        char changed[PASSWORD_USERS_BYTES], struct usher_error *err)
 {
     char hash[PASSWORD_HASH_BYTES];
@@ -73,25 +136,25 @@ static bool reset_user(int fd, const char *path, const char *user, const char *p
 
     if (has_password == TRI_NO)
         return true;
-    if (has_password != TRI_YES || !hash_like(password, stored.hash, hash))
+    if (has_password != TRI_YES || !hash_like(forms->form[0], stored.hash, hash))
         return usher_error_set(err, "the snapshot has no readable bcrypt hash for the user %s", user);
-    if (strcmp(hash, stored.hash) == 0)
+    if (strcmp(hash, stored.hash) == 0 || (forms->count > 1 && matches_hash(forms, stored.hash) == TRI_YES))
         return true;
     text_append(changed, PASSWORD_USERS_BYTES, " and ", "%s", user);
     return pwrite(fd, hash, sizeof hash - 1, (off_t)stored.at) == (ssize_t)sizeof hash - 1 ||
            usher_error_errno(err, errno, "cannot write %s", path);
 }
 
-static bool reset_users(const char *path, const char *user, const char *password, char changed[PASSWORD_USERS_BYTES],
-                        struct usher_error *err)
+static bool reset_users(const char *path, const char *user, const struct password_forms *forms,
+                        char changed[PASSWORD_USERS_BYTES], struct usher_error *err)
 {
     int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     bool is_done;
 
     if (fd < 0)
         return usher_error_errno(err, errno, "cannot open %s", path);
-    is_done = reset_user(fd, path, "root", password, changed, err) &&
-              (strcmp(user, "root") == 0 || reset_user(fd, path, user, password, changed, err)) &&
+    is_done = reset_user(fd, path, "root", forms, changed, err) &&
+              (strcmp(user, "root") == 0 || reset_user(fd, path, user, forms, changed, err)) &&
               (changed[0] == '\0' || snapshot_checksum_renew(fd, err));
     close(fd);
     return is_done;
@@ -100,14 +163,12 @@ static bool reset_users(const char *path, const char *user, const char *password
 bool password_reset_in_snapshot(const struct tls_settings *settings, const char *path,
                                 char out_users[PASSWORD_USERS_BYTES], struct usher_error *err)
 {
-    char password[NAME_BYTES], changed[PASSWORD_USERS_BYTES] = "";
-    bool is_done = settings->user[0] == '\0';
+    struct password_forms forms;
+    char changed[PASSWORD_USERS_BYTES] = "";
+    bool is_done = settings->user[0] == '\0' || (password_forms_read(settings, &forms, err) &&
+                                                 reset_users(path, settings->user, &forms, changed, err));
 
-    if (!is_done && !password_read(settings, password))
-        usher_error_set(err, "the agent's password cannot be read, or is empty (--password-file)");
-    else if (!is_done)
-        is_done = reset_users(path, settings->user, password, changed, err);
-    OPENSSL_cleanse(password, sizeof password);
+    OPENSSL_cleanse(&forms, sizeof forms);
     if (!is_done)
         return usher_error_wrap(err, "cannot reset root's password in the copy of the snapshot");
     memcpy(out_users, changed, sizeof changed);

@@ -106,8 +106,8 @@ bool etcd_auth_enable(void *self, const char *address, struct deadline deadline,
     char password[NAME_BYTES];
     bool is_done;
 
-    if (!password_read(&client->settings->tls, password))
-        return usher_error_set(err, "the password file cannot be read, or is empty");
+    if (!password_read(&client->settings->tls, 0, password, err))
+        return false;
     is_done = (change(client, address, "/v3/auth/user/add", credentials(user, password), deadline, NULL) ||
                set_password(client, address, password, deadline, err)) &&
               change(client, address, "/v3/auth/user/grant", root_role_for(user), deadline, err);

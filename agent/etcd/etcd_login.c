@@ -13,12 +13,12 @@
 enum { LOGIN_MS = 30 * 1000, LOGIN_EVERY_MS = 5000, ROLES_EVERY_MS = 30 * 1000 };
 enum { LOGIN_SHARE = 10, CONNECT_WAIT_MS = 1000 };
 
-static char *authenticate_body(const struct tls_settings *settings)
+static char *authenticate_body(const struct tls_settings *settings, size_t form, struct usher_error *err)
 {
     char password[NAME_BYTES];
     char *body = NULL;
 
-    if (password_read(settings, password)) {
+    if (password_read(settings, form, password, err)) {
         json_t *root = json_pack("{s:s, s:s}", "name", settings->user, "password", password);
         body = root == NULL ? NULL : json_dumps(root, JSON_COMPACT);
         json_decref(root);
@@ -40,7 +40,7 @@ bool etcd_client_basic(const struct etcd_client *client, const char *address, ch
     const struct tls_settings *settings = credentials_for(client, address);
     char password[NAME_BYTES];
     struct bounded_text pair = {.max_bytes = 2 * (size_t)NAME_BYTES}, text = {.max_bytes = BASIC_BYTES - 1};
-    bool is_known = settings->user[0] != '\0' && password_read(settings, password);
+    bool is_known = settings->user[0] != '\0' && password_read(settings, client->login.password_form, password, NULL);
 
     if (!is_known)
         return false;
@@ -74,12 +74,13 @@ static bool try_next_address(struct etcd_client *client)
     while (login->next < login->address_count) {
         char *address = login->addresses[login->next++];
         const struct tls_settings *credentials = credentials_for(client, address);
-        char *body = credentials->user[0] != '\0' ? authenticate_body(credentials) : NULL;
+        struct usher_error err = {.text = "out of memory"};
+        char *body = credentials->user[0] != '\0' ? authenticate_body(credentials, login->password_form, &err) : NULL;
         const struct etcd_request request = {.path = "/v3/auth/authenticate", .body = body, .is_anonymous = true};
         if (body == NULL) {
             if (credentials->user[0] != '\0') {
                 login->has_bad_credentials = true;
-                set_problem(login, REASON_ACCESS_LOGIN, "the password file cannot be read, or is empty");
+                set_problem(login, REASON_ACCESS_LOGIN, err.text);
             }
             continue;
         }
@@ -151,12 +152,30 @@ static int64_t work_ms_of(const struct etcd_login *login, const struct http_repl
     return is_work ? reply->took_ms : 0;
 }
 
+/* After etcd has rejected the password, repeats the login once if the password has another form. */
+static bool try_other_form(struct etcd_client *client, const char *address)
+{
+    struct etcd_login *login = &client->login;
+    struct password_forms forms;
+    bool has_other = password_forms_read(credentials_for(client, address), &forms, NULL) && forms.count > 1;
+
+    OPENSSL_cleanse(&forms, sizeof forms);
+    if (!has_other || login->has_switched_form)
+        return false;
+    login->has_switched_form = true;
+    login->password_form ^= 1;
+    for (login->next = 0; login->addresses[login->next] != address;)
+        login->next++;
+    return try_next_address(client);
+}
+
 /* The first token wins. Learners reject all logins, and unresponsive members are skipped. */
 static void on_login_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
     struct etcd_client *client = self;
     struct etcd_login *login = &client->login;
     char message[PROBLEM_BYTES];
+    const char *oddity;
     struct usher_error err = {0};
 
     if (tag == NULL) {
@@ -180,6 +199,10 @@ static void on_login_reply(void *self, struct http_batch *batch, void *tag, cons
             set_problem(login, REASON_UNKNOWN, "");
             return;
         case REFUSAL_AUTH_FAILED:
+            if (try_other_form(client, tag))
+                return;
+            if ((oddity = password_oddity(credentials_for(client, tag))) != NULL)
+                text_append(message, sizeof message, "; ", "the password %s", oddity);
             login->next = login->address_count; /* all members have the same users */
             login->has_bad_credentials = true;
             break;
@@ -211,7 +234,7 @@ static bool begin_login(struct etcd_client *client, const char *const *addresses
     struct etcd_login *login = &client->login;
 
     login->address_count = login->next = 0;
-    login->has_new_token = login->was_sent = false;
+    login->has_new_token = login->was_sent = login->has_switched_form = false;
     login->work_ms = 0;
     login->was_asked_for = login->rejected_by[0] != '\0';
     if (login->was_asked_for)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "launcher.h"
+#include "usher/core/cluster/duration.h"
 #include "usher/serve/control_protocol.h"
 
 static int connect_to_sidecar(void)
@@ -72,14 +73,13 @@ static int read_responses(int fd, long long until_ms)
 static long leave_limit_ms(void)
 {
     const char *text = getenv("USHER_LEAVE_TIMEOUT");
-    const char *end = NULL;
-    long long value = text != NULL ? read_digits(text, &end) : 0;
+    int64_t ms = text != NULL ? duration_ms(text) : 0;
 
-    if (text == NULL || value <= 0 || value > 1000 * 1000 * 1000)
+    if (ms < 0 && read_digits(text, NULL) <= DURATION_MAX_MS / 1000) /* a number without a unit counts as seconds */
+        ms = read_digits(text, NULL) * 1000;
+    if (ms <= 0 || ms > DURATION_MAX_MS)
         return 3600 * 1000; /* the sidecar knows the grace period, and its verdict ends the wait */
-    if (strcmp(end, "ms") == 0)
-        return value + 2000;
-    return value * (strcmp(end, "h") == 0 ? 3600 : strcmp(end, "m") == 0 ? 60 : 1) * 1000 + 2000;
+    return ms + 2000;
 }
 
 int control_leave(void)

@@ -8,7 +8,7 @@
 
 #include "settings_parse.h"
 #include "usher/util/age_key.h"
-#include "usher/util/text_file.h"
+#include "usher/util/typed_text.h"
 
 /* For each command: the rows of the table that apply, and its positional arguments. */
 static const struct {
@@ -110,22 +110,6 @@ static bool is_secret(const struct setting *setting)
     return strcmp(setting->flag, "user") == 0 || strcmp(setting->flag, "snapshot-recipients") == 0;
 }
 
-/* Returns a hint if the value has stray characters from an editor or an environment file, else NULL. */
-static const char *stray_character_hint(const char *value)
-{
-    size_t length = strlen(value);
-
-    if (length > 0 && value[length - 1] == '\r')
-        return "the value has a Windows line ending: convert its file with `sed -i 's/\\r$//' FILE`";
-    if (strncmp(value, "\xef\xbb\xbf", 3) == 0)
-        return "the value starts with a byte-order mark: save its file without one";
-    if (length > 1 && (value[0] == '"' || value[0] == '\'') && value[length - 1] == value[0])
-        return "the quotes are part of the value: remove them";
-    return isspace((unsigned char)value[0]) || (length > 0 && isspace((unsigned char)value[length - 1]))
-               ? "the value has leading or trailing whitespace"
-               : NULL;
-}
-
 static void apply(const struct setting *setting, struct settings *settings, const char *source, const char *value,
                   struct usher_error *problems)
 {
@@ -138,7 +122,7 @@ static void apply(const struct setting *setting, struct settings *settings, cons
     }
     if (setting_value_parse(&setting->value, value, settings, &allowed))
         return;
-    cause = stray_character_hint(value);
+    cause = typed_text_hint(value);
     settings_problem(problems, "%s: invalid value \"%.*s%s\": expected %s%s%s", source,
                      is_secret(setting) ? 0 : SHOWN_BYTES, value,
                      is_secret(setting) || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text,
@@ -293,6 +277,34 @@ static void read_flags(enum settings_command command, int argc, char *const argv
         take_argument(command, argv[optind], settings, problems);
 }
 
+static bool has_tls(const struct tls_settings *tls)
+{
+    return tls->cacert[0] != '\0' || tls->cert[0] != '\0' || tls->server_name[0] != '\0';
+}
+
+/* Any sign of TLS selects https for every HOST:PORT, even one from the other site: both may get the same password. */
+static void add_schemes(struct settings *settings, char *const environment[])
+{
+    const char *is_plain = find_variable(environment, "ETCDCTL_INSECURE_TRANSPORT");
+    const char *skips_verify = find_variable(environment, "ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
+    bool uses_tls = has_tls(&settings->tls) || has_tls(&settings->remote_tls) ||
+                    (is_plain != NULL && is_plain[0] != '\0' && typed_text_switch(is_plain) != TRI_YES) ||
+                    (skips_verify != NULL && typed_text_switch(skips_verify) != TRI_NO);
+    char *endpoints[2 * ENDPOINT_TEXTS_MAX + 1] = {settings->local_endpoint};
+    size_t count = 1;
+
+    for (size_t i = 0; i < settings->endpoint_count; i++)
+        endpoints[count++] = settings->endpoints[i];
+    for (size_t i = 0; i < settings->remote_endpoint_count; i++)
+        endpoints[count++] = settings->remote_endpoints[i];
+    for (size_t i = 0; i < settings->client_urls.count; i++)
+        uses_tls |= url_is_https(settings->client_urls.url[i]);
+    for (size_t i = 0; i < count; i++)
+        uses_tls |= url_is_https(endpoints[i]);
+    for (size_t i = 0; i < count; i++)
+        endpoint_add_scheme(endpoints[i], uses_tls);
+}
+
 static void fill_local_defaults(struct settings *settings, char *const environment[], struct usher_error *problems)
 {
     const char *account = find_variable(environment, "USHER_SERVICE_ACCOUNT_DIR");
@@ -414,6 +426,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     given.etcd_listen_urls = find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL &&
                              find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;
     fill_local_defaults(settings, environment, &problems);
+    add_schemes(settings, environment);
     if (!uses_record(command, settings))
         settings->set_record[0] = '\0';
     settings_check(command, settings, &given, &problems);

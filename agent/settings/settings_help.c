@@ -93,7 +93,7 @@ static const struct flag_help {
     {"promote-samples", "consecutive polls in which a learner must be caught up before it is promoted"},
     {"promote-orphans",
      "own | never: whether to promote learners of this StatefulSet that their own agent does not promote"},
-    {"orphan-after", "how long to wait before promoting such a learner"},
+    {"orphan-after", "how long --promote-orphans waits for a learner's own agent to promote it"},
     {"render-config", "also write etcd.json, a complete configuration file for etcd"},
 
     {NULL, "member removal flags"},
@@ -126,7 +126,8 @@ static const struct flag_help {
      "does not wait for the window"},
 
     {NULL, "connection flags"},
-    {"endpoints", "client URLs of the cluster's members; also dns:NAME:PORT and srv:DOMAIN"},
+    {"endpoints", "client URLs of the cluster's members; also dns:NAME:PORT, srv:DOMAIN, and HOST:PORT, which uses "
+                  "https if any TLS flag or https URL is given"},
     {"local-endpoint",
      "client URL of this pod's etcd (default: http://127.0.0.1:2379, or https if --client-url uses it)"},
     {"cacert", "CA bundle that verifies etcd's server certificates"},
@@ -134,7 +135,7 @@ static const struct flag_help {
     {"key", "private key of the client certificate"},
     {"tls-server-name", "name that the server certificates must contain"},
     {"user", "etcd user with the root role"},
-    {"password-file", "file with the password of --user; alternatively set ETCDCTL_PASSWORD"},
+    {"password-file", "file whose first line is the password of --user; alternatively set ETCDCTL_PASSWORD"},
 
     {NULL, "remote site flags"},
     {"remote-endpoints", "like --endpoints, for members that need the credentials of the --remote-* flags"},
@@ -146,7 +147,8 @@ static const struct flag_help {
     {"remote-password-file", "like --password-file, for --remote-endpoints"},
 
     {NULL, "S3 flags"},
-    {"s3-endpoint", "URL of an S3-compatible server, such as https://minio.example:9000 (default: AWS)"},
+    {"s3-endpoint", "URL of an S3-compatible server, such as https://minio.example:9000; without it, "
+                    "AWS_USE_FIPS_ENDPOINT and AWS_USE_DUALSTACK_ENDPOINT select the endpoint (default: AWS)"},
     {"s3-region", "region of the bucket (default: us-east-1)"},
     {"s3-cacert", "CA bundle that verifies the S3 server (default: the system's CAs)"},
     {"s3-credentials",

@@ -121,7 +121,7 @@ bool set_snapshot_changes(struct settings *settings, const char *text, struct us
 {
     int64_t every_ms = 0;
 
-    if (strcmp(text, "off") != 0 &&
+    if (!is_off(text) &&
         (!duration_parse(text, &every_ms, NULL) || every_ms < CHANGES_MIN_MS || every_ms > CHANGES_MAX_MS))
         return usher_error_set(err, "off, or a duration from 1s to 1h, such as 10s");
     settings->snapshot_changes_ms = every_ms;

@@ -8,6 +8,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "usher/core/cluster/duration.h"
+#include "usher/util/typed_text.h"
+
 enum { ENTRY_BYTES = SETTING_TEXT_BYTES + 1 }; /* one more, so that an overlong entry can be detected */
 
 bool parse_text(const char *text, char *out, size_t out_bytes, struct usher_error *err)
@@ -63,29 +66,18 @@ bool parse_unsigned(const char *text, unsigned max, unsigned *out, struct usher_
 
 bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err)
 {
-    static const struct {
-        const char *name;
-        int64_t factor;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60 * 1000}, {"h", 60 * 60 * 1000}};
-    static const char allowed[] = "a duration such as 250ms, 5s, 2m or 1h";
-    /* The limit ensures that sums of a few durations cannot overflow. */
-    static const int64_t max_ms = (int64_t)10 * 365 * 24 * 60 * 60 * 1000;
-    char *end = NULL;
-    long long value;
+    int64_t ms = duration_ms(text);
 
-    errno = 0;
-    value = strtoll(text, &end, 10);
-    if (text[0] < '0' || text[0] > '9' || errno != 0)
-        return usher_error_set(err, "%s", allowed);
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
-        if (strcmp(end, units[i].name) == 0 || (*end == '\0' && value == 0)) {
-            if (value > max_ms / units[i].factor)
-                return usher_error_set(err, "a duration of at most ten years");
-            *out_ms = (int64_t)value * units[i].factor;
-            return true;
-        }
-    return usher_error_set(err, "%s", allowed);
+    if (ms < 0)
+        return usher_error_set(err, "a duration such as 250ms, 5s, 1h30m, 1.5h or 1d");
+    if (ms > DURATION_MAX_MS)
+        return usher_error_set(err, "a duration of at most ten years");
+    *out_ms = ms;
+    return true;
 }
+
+/* YAML reads an unquoted off as false. */
+bool is_off(const char *text) { return strcasecmp(text, "off") == 0 || strcasecmp(text, "false") == 0; }
 
 /* Checks the characters of a host or DNS name. */
 static bool is_host_text(const char *text, size_t length)
@@ -112,13 +104,14 @@ bool url_is_valid(const char *url)
     return host.start[0] != '[' && memchr(host.start, ':', host.length) == NULL;
 }
 
-/* Copies the next non-empty entry of a comma-separated list, trimmed, and advances *list. False at the end. */
-static bool next_entry(const char **list, char out[ENTRY_BYTES])
+/* Copies the next non-empty entry of a list, trimmed, and advances *list. False at the end. */
+static bool next_entry(const char **list, const char *separators, char out[ENTRY_BYTES])
 {
     size_t length;
 
-    *list += strspn(*list, ", \t");
-    length = strcspn(*list, ",");
+    while (**list != '\0' && (strchr(" \t", **list) != NULL || strchr(separators, **list) != NULL))
+        ++*list;
+    length = strcspn(*list, separators);
     copy_trimmed(*list, length, " \t", out, ENTRY_BYTES);
     *list += length;
     return length > 0;
@@ -136,7 +129,7 @@ bool parse_urls(const char *text, struct url_list *out, struct usher_error *err)
     struct url_list list = {0};
     char entry[ENTRY_BYTES];
 
-    while (next_entry(&text, entry)) {
+    while (next_entry(&text, ",", entry)) {
         size_t length = strlen(entry);
         if (!check_entry_length(entry, err))
             return false;
@@ -152,6 +145,23 @@ bool parse_urls(const char *text, struct url_list *out, struct usher_error *err)
     return true;
 }
 
+/* The strict alphabet keeps a quote or a byte-order mark from becoming part of the host name. */
+static bool host_and_port_to_url(const char *text, bool uses_tls, char out[URL_BYTES])
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:[]";
+
+    return text[strspn(text, allowed)] == '\0' && strncmp(text, "dns:", 4) != 0 && strncmp(text, "srv:", 4) != 0 &&
+           snprintf(out, URL_BYTES, "http%s://%s", uses_tls ? "s" : "", text) < URL_BYTES && url_is_valid(out);
+}
+
+void endpoint_add_scheme(char endpoint[URL_BYTES], bool uses_tls)
+{
+    char url[URL_BYTES] = "";
+
+    if (host_and_port_to_url(endpoint, uses_tls, url))
+        memcpy(endpoint, url, sizeof url);
+}
+
 static bool is_endpoint(const char *entry)
 {
     if (strncmp(entry, "dns:", 4) == 0) {
@@ -161,14 +171,14 @@ static bool is_endpoint(const char *entry)
     }
     if (strncmp(entry, "srv:", 4) == 0)
         return is_host_text(entry + 4, strlen(entry + 4));
-    return url_is_valid(entry);
+    return url_is_valid(entry) || host_and_port_to_url(entry, true, (char[URL_BYTES]){""});
 }
 
 bool parse_endpoints(const char *text, char (*endpoints)[URL_BYTES], size_t *count, struct usher_error *err)
 {
     char entry[ENTRY_BYTES];
 
-    while (next_entry(&text, entry)) {
+    while (next_entry(&text, ",\r\n", entry)) {
         if (!check_entry_length(entry, err))
             return false;
         if (strlen(entry) >= URL_BYTES || !is_endpoint(entry))
@@ -184,7 +194,7 @@ bool parse_names(const char *text, size_t max, char (*names)[NAME_BYTES], size_t
 {
     char entry[ENTRY_BYTES];
 
-    while (next_entry(&text, entry)) {
+    while (next_entry(&text, ",", entry)) {
         if (!check_entry_length(entry, err))
             return false;
         if (*count >= max)
@@ -217,7 +227,10 @@ bool setting_value_parse(const struct setting_value *value, const char *text, st
 
     switch (value->kind) {
     case VALUE_TEXT: return parse_text(text, field, value->bytes, err);
-    case VALUE_TRIMMED_TEXT: copy_trimmed(text, strlen(text), " \t\r\n", field, value->bytes); return true;
+    case VALUE_TRIMMED_TEXT:
+        text = typed_text_skip_mark(text);
+        copy_trimmed(text, strlen(text), " \t\r\n", field, value->bytes);
+        return true;
     case VALUE_DIRECTORY: return parse_directory(text, field, value->bytes, err);
     case VALUE_URLS: return parse_urls(text, field, err);
     case VALUE_DURATION: return duration_parse(text, field, err);

@@ -11,6 +11,9 @@ bool parse_urls(const char *text, struct url_list *out, struct usher_error *err)
 bool parse_endpoints(const char *text, char (*endpoints)[URL_BYTES], size_t *count, struct usher_error *err);
 bool parse_names(const char *text, size_t max, char (*names)[NAME_BYTES], size_t *count, struct usher_error *err);
 bool url_is_valid(const char *url);
+/* Turns etcdctl's HOST:PORT into a URL. Leaves every other text unchanged. */
+void endpoint_add_scheme(char endpoint[URL_BYTES], bool uses_tls);
+bool is_off(const char *text);
 
 enum {
     FOR_INIT = 1 << 0,

@@ -92,7 +92,7 @@ static bool set_snapshot_every(struct settings *settings, const char *text, stru
 {
     int64_t every_ms = 0;
 
-    if (strcmp(text, "off") != 0 && (!duration_parse(text, &every_ms, NULL) || every_ms < SCHEDULE_MIN_MS))
+    if (!is_off(text) && (!duration_parse(text, &every_ms, NULL) || every_ms < SCHEDULE_MIN_MS))
         return usher_error_set(err, "off, or a duration such as 6h");
     settings->snapshot_every_ms = every_ms;
     return true;
@@ -121,7 +121,7 @@ static bool set_defrag_at(struct settings *settings, const char *text, struct us
     struct day_span span = {0, 0};
 
     settings->defrag_at = span;
-    if (strcmp(text, "off") == 0)
+    if (is_off(text))
         return true;
     span.from = read_minute(&at);
     span.until = -1;
@@ -193,7 +193,7 @@ static bool set_janitor_after(struct settings *settings, const char *text, struc
 {
     int64_t after_ms = 0;
 
-    if (strcmp(text, "off") != 0 && (!duration_parse(text, &after_ms, NULL) || after_ms < JANITOR_MIN_MS))
+    if (!is_off(text) && (!duration_parse(text, &after_ms, NULL) || after_ms < JANITOR_MIN_MS))
         return usher_error_set(err, "off, or a duration of at least 1m, such as 24h");
     settings->janitor_after_ms = after_ms;
     return true;

@@ -18,6 +18,7 @@
 #include "usher/settings/settings.h"
 #include "usher/util/memory_limit.h"
 #include "usher/util/net_clients.h"
+#include "usher/util/typed_text.h"
 
 static void feed_wal(const char *bytes, size_t length)
 {
@@ -109,8 +110,12 @@ static void feed_typed(const char *bytes, size_t length)
     struct usher_error err = {0};
     int64_t value = -1;
     uint64_t id = 0;
+    struct bounded_text text = {.max_bytes = 2 * length};
 
-    (void)length;
+    fuzz_require(bounded_text_add(&text, bytes, length) && typed_text_decode(&text) &&
+                     bounded_text_c(&text)[text.length_bytes] == '\0',
+                 "decoded text is terminated, and at most twice as long");
+    bounded_text_done(&text);
     if (duration_parse(bytes, &value, &err))
         fuzz_require(value >= 0, "no time is negative");
     if (id_from_hex(bytes, &id))

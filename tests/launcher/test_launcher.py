@@ -282,6 +282,15 @@ def test_leave_passes_the_verdict_on(bed, answer, code):
     assert result.returncode == code
 
 
+def test_leave_waits_for_all_terms_of_its_timeout(bed):
+    with socket.socket(socket.AF_UNIX) as silent:
+        silent.bind(str(bed / "plan/control.sock"))
+        silent.listen()
+        began = time.monotonic()
+        subprocess.run([LAUNCHER, "leave"], env={"USHER_PLAN_DIR": str(bed / "plan"), "USHER_LEAVE_TIMEOUT": "0m0.5s"}, capture_output=True, timeout=30)
+    assert time.monotonic() - began >= 2.49
+
+
 def test_leave_without_a_sidecar(bed):
     result = subprocess.run([LAUNCHER, "leave"], env={"USHER_PLAN_DIR": str(bed / "plan")}, capture_output=True, timeout=30)
     assert result.returncode == 1

@@ -58,7 +58,8 @@ static void a_member_with_data_starts_even_if_its_name_does_not_resolve(void **s
 /* Each of these facts affects a decision, and is collected only here. */
 static void permits_and_the_wal_directory_are_observed(void **state)
 {
-    static const char permits[] = "archive=a0, drop=etcd-0";
+    static const char permits[] = "\xef\xbb\xbf"
+                                  "archive=a0, drop=etcd-0\r\n";
     char path[PATH_BYTES + 32];
     FILE *file;
 

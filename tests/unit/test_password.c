@@ -74,6 +74,71 @@ static void the_password_is_checked(void **state)
     }
 }
 
+#define BYTES(text) text, sizeof text - 1
+#define MARK "\xef\xbb\xbf"
+
+static const struct tls_settings *login_with_file(void **state, const char *bytes, size_t length)
+{
+    static struct tls_settings settings = {.user = "root"};
+
+    snprintf(settings.password_file, sizeof settings.password_file, "%s/password", (char *)*state);
+    scratch_write(settings.password_file, bytes, length);
+    return &settings;
+}
+
+static void a_file_gives_the_password_that_an_editor_shows(void **state)
+{
+    static const struct {
+        const char *name, *bytes;
+        size_t length;
+        const char *shown, *other; /* NULL = refused; NULL = none */
+    } rows[] = {
+        {"CRLF", BYTES("old\r\nmore"), "old", NULL},
+        {"a mark", BYTES(MARK "old\r\n"), "old", MARK "old"},
+        {"UTF-16LE", BYTES("\xff\xfeo\0l\0d\0\r\0\n\0"), "old", NULL},
+        {"UTF-16BE", BYTES("\xfe\xff\0o\0l\0d"), "old", NULL},
+        {"UTF-16LE without a mark", BYTES("o\0l\0d\0"), "old", "o"},
+        {"UTF-16BE without a mark", BYTES("\0o\0l\0d"), "old", NULL},
+        {"UTF-16 and a shell's newline", BYTES("\xff\xfeo\0l\0d\0\n"), "old", NULL},
+        {"beyond ASCII", BYTES("\xff\xfe\xe4\0\xac\x20\x3d\xd8\x11\xdd"), "\xc3\xa4\xe2\x82\xac\xf0\x9f\x94\x91", NULL},
+        {"spaces", BYTES(" old \n"), " old ", NULL},
+        {"half a surrogate pair", BYTES("\xff\xfeo\0\x3d\xd8"), NULL, NULL},
+        {"UTF-32", BYTES("\xff\xfe\0\0o\0\0\0"), NULL, NULL},
+        {"Latin-1", BYTES("\xe4old"), NULL, NULL},
+        {"an empty first line", BYTES("\nold"), NULL, NULL},
+        {"only a mark", BYTES(MARK), NULL, NULL},
+    };
+    struct password_forms forms;
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct usher_error err = {0};
+        bool is_read = password_forms_read(login_with_file(state, rows[i].bytes, rows[i].length), &forms, &err);
+
+        if (rows[i].shown == NULL ? is_read || strstr(err.text, "first line is empty") == NULL
+                                  : !is_read || strcmp(forms.form[0], rows[i].shown) != 0 ||
+                                        forms.count != (rows[i].other != NULL ? 2 : 1) ||
+                                        (rows[i].other != NULL && strcmp(forms.form[1], rows[i].other) != 0))
+            fail_msg("%s", rows[i].name);
+    }
+}
+
+/* Clients that read the same Secret byte for byte must still be able to log in after a restore. */
+static void a_stored_password_with_a_mark_is_accepted_and_kept(void **state)
+{
+    char users[PASSWORD_USERS_BYTES];
+
+    write_snapshot(state, "root", NAME HASH ROLE);
+    assert_int_equal(password_matches_snapshot(login_with_file(state, BYTES(MARK "old")), path), TRI_YES);
+    assert_int_equal(password_matches_snapshot(login("root", MARK "old\r"), path), TRI_YES);
+    assert_true(password_reset_in_snapshot(login("root", MARK "new"), path, users, NULL));
+    assert_int_equal(password_matches_snapshot(login("root", "new"), path), TRI_NO);
+    assert_int_equal(password_matches_snapshot(login_with_file(state, BYTES(MARK "new")), path), TRI_YES);
+    assert_true(password_reset_in_snapshot(login_with_file(state, BYTES(MARK "new")), path, users, NULL));
+    assert_string_equal(users, "");
+    assert_true(password_reset_in_snapshot(login_with_file(state, BYTES(MARK "third")), path, users, NULL));
+    assert_int_equal(password_matches_snapshot(login("root", "third"), path), TRI_YES);
+}
+
 static void a_reset_renews_the_checksum_and_is_repeatable(void **state)
 {
     uint8_t sum[SHA256_DIGEST_LENGTH], first[FILE_BYTES];
@@ -129,6 +194,9 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_password_is_checked, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_file_gives_the_password_that_an_editor_shows, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_stored_password_with_a_mark_is_accepted_and_kept, scratch_make,
+                                        scratch_remove),
         cmocka_unit_test_setup_teardown(a_reset_renews_the_checksum_and_is_repeatable, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(only_root_and_the_agents_user_are_reset, scratch_make, scratch_remove),
     };

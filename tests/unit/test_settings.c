@@ -367,8 +367,8 @@ static void a_flag_beats_a_variable_and_the_last_flag_counts(void **state)
     must_read(SETTINGS_FOR_INIT, "", "USHER_LISTEN=nonsense USHER_MIN_VOTERS=x");
     must_read(SETTINGS_FOR_STATUS, "--plan-dir=/x", "USHER_PEER_URL=nonsense");
     assert_false(read_arguments(SETTINGS_FOR_INIT, REQUIRED, "USHER_TIMEOUT=soon", &err));
-    assert_string_equal(err.text,
-                        "USHER_TIMEOUT: invalid value \"soon\": expected a duration such as 250ms, 5s, 2m or 1h");
+    assert_string_equal(
+        err.text, "USHER_TIMEOUT: invalid value \"soon\": expected a duration such as 250ms, 5s, 1h30m, 1.5h or 1d");
 }
 
 /* `preflight` accepts and requires the same flags as `init`. With --reach it requires no others. */
@@ -422,7 +422,7 @@ static void durations_are_parsed(void **state)
     assert_true(duration_parse("0", &value, &err) && value == 0);
     assert_true(duration_parse("87600h", &value, &err) && value == 315360000000);
     value = -7;
-    assert_false(duration_parse("1d", &value, &err));
+    assert_false(duration_parse("1w", &value, &err));
     assert_false(duration_parse("", &value, &err));
     assert_false(duration_parse(" 1s", &value, NULL));
     assert_int_equal(value, -7);

@@ -2,7 +2,7 @@
 #include "settings_bench.h"
 
 #define URLS_HINT "URLs of the form http(s)://HOST:PORT"
-#define DURATION_HINT "a duration such as 250ms, 5s, 2m or 1h"
+#define DURATION_HINT "a duration such as 250ms, 5s, 1h30m, 1.5h or 1d"
 
 /* One invalid input per row, each with the complete message. */
 static void each_invalid_input_has_its_exact_message(void **state)
@@ -40,8 +40,8 @@ static void each_invalid_input_has_its_exact_message(void **state)
         {SETTINGS_FOR_INIT, "--peer-url=http://::1:2380",
          "--peer-url: invalid value \"http://::1:2380\": expected " URLS_HINT},
         {SETTINGS_FOR_INIT, "--peer-url=", "--peer-url: invalid value \"\": expected at least one URL"},
-        {SETTINGS_FOR_INIT, "--endpoints=a:2379",
-         "--endpoints: invalid value \"a:2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
+        {SETTINGS_FOR_INIT, "--endpoints=a:2379/v3",
+         "--endpoints: invalid value \"a:2379/v3\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
          "srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--endpoints=dns:a",
          "--endpoints: invalid value \"dns:a\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
@@ -56,15 +56,15 @@ static void each_invalid_input_has_its_exact_message(void **state)
         {SETTINGS_FOR_INIT, "--endpoints=dns::2379",
          "--endpoints: invalid value \"dns::2379\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
          "srv:DOMAIN"},
-        {SETTINGS_FOR_INIT, "--endpoints=srv:a\rb",
-         "--endpoints: invalid value \"srv:a\rb\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
+        {SETTINGS_FOR_INIT, "--endpoints=srv:a\vb",
+         "--endpoints: invalid value \"srv:a\vb\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "
          "srv:DOMAIN"},
         {SETTINGS_FOR_INIT, "--data-dir=x", "--data-dir: invalid value \"x\": expected an absolute path"},
         {SETTINGS_FOR_INIT, "--plan-dir=", "--plan-dir: invalid value \"\": expected an absolute path"},
         {SETTINGS_FOR_INIT, "--timeout=5", "--timeout: invalid value \"5\": expected " DURATION_HINT},
         {SETTINGS_FOR_INIT, "--timeout=-5s", "--timeout: invalid value \"-5s\": expected " DURATION_HINT},
         {SETTINGS_FOR_INIT, "--timeout=99999999999999999999s",
-         "--timeout: invalid value \"99999999999999999999s\": expected " DURATION_HINT},
+         "--timeout: invalid value \"99999999999999999999s\": expected a duration of at most ten years"},
         {SETTINGS_FOR_INIT, "--timeout=87601h",
          "--timeout: invalid value \"87601h\": expected a duration of at most ten years"},
         {SETTINGS_FOR_INIT, "--keep-archives=1001",

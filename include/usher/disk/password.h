@@ -4,8 +4,22 @@
 #include "usher/settings/settings.h"
 #include "usher/util/error.h"
 
-/* Reads the first line of --password-file, or else the environment's password; false if none. Cleanse `out` later. */
-USHER_MUST_CHECK bool password_read(const struct tls_settings *settings, char out[NAME_BYTES]);
+/* A byte-order mark is invisible, so etcd may have the password with or without it. The agent sets form 0, and accepts
+ * both. For --password-file, form 0 is the first line as an editor shows it, and form 1 has its exact bytes. For a
+ * variable, form 0 has the exact bytes, as etcdctl sends them, and form 1 has no mark and no line ending. */
+struct password_forms {
+    char form[2][NAME_BYTES];
+    size_t count; /* 1 if the forms are equal, or if form 1 cannot be a password */
+};
+
+/* Cleanse `out` later, also after a failure. */
+USHER_MUST_CHECK bool password_forms_read(const struct tls_settings *settings, struct password_forms *out,
+                                          struct usher_error *err);
+/* Reads one form, or form 0 if there is no other. Cleanse `out` later. */
+USHER_MUST_CHECK bool password_read(const struct tls_settings *settings, size_t form, char out[NAME_BYTES],
+                                    struct usher_error *err);
+/* Completes the sentence "the password ..." if it has characters that its author may not have intended; else NULL. */
+const char *password_oddity(const struct tls_settings *settings);
 
 /* Checks whether an etcd restored from the snapshot at `path` would accept the agent's user and password. Returns
  * TRI_UNKNOWN if the agent has no password, or the user's entry cannot be read. Costs one bcrypt hash, about 60 ms. */

@@ -213,5 +213,5 @@ void settings_print_flags(FILE *to, enum settings_command command, const char *o
 /* Wraps `text` at HELP_COLUMNS. The cursor is at column `indent`, and further lines start there. */
 void help_print_wrapped(FILE *to, const char *text, size_t indent);
 
-/* Parses 250ms, 5s, 2m or 1h; only 0 needs no unit. */
+/* Parses a duration such as 250ms, 1h30m, 1.5h or 1d (usher/core/cluster/duration.h). */
 USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err);
