@@ -9,7 +9,7 @@
 
 #include "store_parts.h"
 #include "usher/core/net/url.h"
-#include "usher/util/text_file.h"
+#include "usher/util/typed_text.h"
 
 static bool read_region(const char *text, char out[S3_REGION_BYTES], struct usher_error *err)
 {
@@ -37,22 +37,47 @@ static void write_address(const struct endpoint *endpoint, const char *bucket, b
              endpoint->path, is_virtual ? "" : "/", is_virtual ? "" : bucket);
 }
 
-static const char *domain_of_aws(const char *region)
+/* The AWS partition of a region, and the variant of its endpoints that the SDKs' variables select. */
+struct aws_variant {
+    const char *domain, *dual_stack_domain;
+    bool is_fips, is_dual_stack;
+};
+
+static bool read_switch(char *const environment[], const char *name, bool *out, struct usher_error *err)
 {
-    if (strncmp(region, "cn-", 3) == 0)
-        return "amazonaws.com.cn";
+    enum tri value = typed_text_switch(s3_variable(environment, name));
+    char what[128];
+
+    snprintf(what, sizeof what, "%s is invalid", name);
+    *out = value == TRI_YES;
+    return value != TRI_UNKNOWN || store_refuse(err, what, "set it to true or false, without quotes");
+}
+
+static bool read_variant(const char *region, char *const environment[], struct aws_variant *out,
+                         struct usher_error *err)
+{
+    bool is_china = strncmp(region, "cn-", 3) == 0;
+
+    *out = (struct aws_variant){.domain = "amazonaws.com", .dual_stack_domain = "api.aws"};
+    if (is_china)
+        *out = (struct aws_variant){.domain = "amazonaws.com.cn", .dual_stack_domain = "api.amazonwebservices.com.cn"};
     if (strncmp(region, "eusc-", 5) == 0)
-        return "amazonaws.eu";
-    return "amazonaws.com";
+        *out = (struct aws_variant){.domain = "amazonaws.eu", .dual_stack_domain = "api.amazonwebservices.eu"};
+    return read_switch(environment, "AWS_USE_FIPS_ENDPOINT", &out->is_fips, err) &&
+           read_switch(environment, "AWS_USE_DUALSTACK_ENDPOINT", &out->is_dual_stack, err) &&
+           (!is_china || !out->is_fips ||
+            store_refuse(err, "the AWS regions in China have no FIPS endpoints", "unset AWS_USE_FIPS_ENDPOINT"));
 }
 
 /* AWS prefers virtual-hosted-style URLs, but a bucket name with a dot would not match its wildcard certificate. */
-static void address_of_aws(const char *bucket, enum s3_addressing addressing, struct s3_access *out)
+static void address_of_aws(const char *bucket, const struct aws_variant *aws, enum s3_addressing addressing,
+                           struct s3_access *out)
 {
-    char host[S3_REGION_BYTES + 32];
+    char host[S3_REGION_BYTES + 64];
     struct endpoint endpoint = {.scheme = "https://", .host = host, .path = ""};
 
-    snprintf(host, sizeof host, "s3.%s.%s", out->region, domain_of_aws(out->region));
+    snprintf(host, sizeof host, "s3%s%s.%s.%s", aws->is_fips ? "-fips" : "", aws->is_dual_stack ? ".dualstack" : "",
+             out->region, aws->domain);
     endpoint.host_bytes = strlen(host);
     write_address(
         &endpoint, bucket,
@@ -148,9 +173,18 @@ static bool check_bearer(const struct s3_access *access, struct usher_error *err
 static bool select_identity(const struct s3_settings *settings, char *const environment[], struct s3_access *out,
                             struct usher_error *err)
 {
-    char sts_url[S3_REGION_BYTES + 64];
+    char sts_url[S3_REGION_BYTES + 64] = "";
+    struct aws_variant aws;
 
-    snprintf(sts_url, sizeof sts_url, "https://sts.%s.%s/", out->region, domain_of_aws(out->region));
+    if (s3_variable(environment, "AWS_WEB_IDENTITY_TOKEN_FILE")[0] != '\0' &&
+        s3_variable(environment, "AWS_ENDPOINT_URL_STS")[0] == '\0') {
+        if (!read_variant(out->region, environment, &aws, err))
+            return false;
+        /* In GovCloud, the standard endpoint of STS is the FIPS endpoint. */
+        aws.is_fips &= aws.is_dual_stack || strncmp(out->region, "us-gov-", 7) != 0;
+        snprintf(sts_url, sizeof sts_url, "https://sts%s.%s.%s/", aws.is_fips ? "-fips" : "", out->region,
+                 aws.is_dual_stack ? aws.dual_stack_domain : aws.domain);
+    }
     if (!s3_identity_select(settings->identity, sts_url, environment, &out->identity, err))
         return false;
     if (out->identity.kind == S3_IDENTITY_UNKNOWN)
@@ -162,8 +196,6 @@ static bool select_identity(const struct s3_settings *settings, char *const envi
 
 /* --- static credentials ------------------------------------------------------------------------------------------- */
 enum { CREDENTIALS_BYTES = 64 * 1024, S3_PROBLEM_BYTES = 1200 };
-
-#define BYTE_ORDER_MARK "\xef\xbb\xbf" /* written by some Windows editors */
 
 /* Trims the whitespace that a file, a YAML block or an editor may have added. The value never appears in a message. */
 static bool copy_secret(const char *name, const char *text, size_t length, char *out, size_t out_bytes,
@@ -221,8 +253,6 @@ static bool parse_profile(const char *text, const char *profile, struct s3_acces
     bool is_ours = profile == NULL;
     size_t length;
 
-    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
-        text += strlen(BYTE_ORDER_MARK);
     for (const char *line = text; *line != '\0'; line += length + (line[length] == '\n' ? 1 : 0)) {
         line += strspn(line, " \t");
         length = strcspn(line, "\n");
@@ -247,7 +277,7 @@ static bool refuse_empty_profile(const char *path, const char *profile, struct u
 static bool read_file(const char *path, const char *profile, struct s3_access *out, struct usher_error *err)
 {
     struct bounded_text text = {.max_bytes = CREDENTIALS_BYTES};
-    enum text_file_state state = text_file_read(path, CREDENTIALS_BYTES, &text, err);
+    enum text_file_state state = typed_text_read(path, CREDENTIALS_BYTES, &text, err);
     bool is_read = state == TEXT_FILE_READ && parse_profile(bounded_text_c(&text), profile, out, err) &&
                    (out->key[0] != '\0' || out->secret[0] != '\0' || refuse_empty_profile(path, profile, err));
 
@@ -261,11 +291,17 @@ static bool read_file(const char *path, const char *profile, struct s3_access *o
  * can be read only once, and a restore opens both its source and a location to compare it with. */
 static bool read_stdin(struct s3_access *out, struct usher_error *err)
 {
-    static char text[CREDENTIALS_BYTES];
+    static struct bounded_text text = {.max_bytes = CREDENTIALS_BYTES};
 
-    if (text[0] == '\0')
-        text[fread(text, 1, sizeof text - 1, stdin)] = '\0';
-    return parse_profile(text, NULL, out, err);
+    if (text.data == NULL) {
+        char byte;
+        while (!text.overflowed && fread(&byte, 1, 1, stdin) == 1)
+            (void)bounded_text_add(&text, &byte, 1);
+        if (!text.overflowed && !typed_text_decode(&text))
+            text.overflowed = true;
+    }
+    return text.overflowed ? usher_error_set(err, "the S3 credentials on standard input are larger than 64 KiB")
+                           : parse_profile(bounded_text_c(&text), NULL, out, err);
 }
 
 static bool read_mounted_file(const char *directory, const char *name, char *out, size_t out_bytes,
@@ -277,7 +313,7 @@ static bool read_mounted_file(const char *directory, const char *name, char *out
     bool is_read;
 
     snprintf(path, sizeof path, "%s/%s", directory, name);
-    state = text_file_read(path, CREDENTIALS_BYTES, &text, err);
+    state = typed_text_read(path, CREDENTIALS_BYTES, &text, err);
     is_read = (state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT) &&
               copy_secret(path, bounded_text_c(&text), text.length_bytes, out, out_bytes, err);
     s3_secret_text_done(&text);
@@ -355,13 +391,16 @@ bool s3_access_read(const char *bucket, const struct s3_settings *settings, char
 {
     bool defaults_to_google = settings->identity == S3_IDENTITY_GKE && settings->endpoint[0] == '\0';
     const char *endpoint = defaults_to_google ? "https://storage.googleapis.com" : settings->endpoint;
+    struct aws_variant aws;
 
     *out = (struct s3_access){0};
     snprintf(out->cacert, sizeof out->cacert, "%s", settings->cacert);
     if (!read_region(settings->region, out->region, err))
         return false;
+    if (endpoint[0] == '\0' && !read_variant(out->region, environment, &aws, err))
+        return false;
     if (endpoint[0] == '\0')
-        address_of_aws(bucket, settings->addressing, out);
+        address_of_aws(bucket, &aws, settings->addressing, out);
     else if (!read_endpoint(bucket, endpoint, settings->addressing, out, err))
         return false;
     return read_encryption(settings, out, err) && read_credentials(settings, environment, out, err) &&

@@ -20,7 +20,8 @@ struct s3_access {
     struct deadline renewal, expires; /* of the temporary credentials; zeroed = none obtained yet */
 };
 
-/* Reads the address from the settings, and static credentials from the first of:
+/* Reads the address from the settings. The endpoints of AWS follow AWS_USE_FIPS_ENDPOINT and
+ * AWS_USE_DUALSTACK_ENDPOINT. Reads static credentials from the first of:
  *   1. standard input, if credentials_file is "-";
  *   2. a mounted Secret, if credentials_file is a directory with the files AWS_ACCESS_KEY_ID and so on;
  *   3. the variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN;

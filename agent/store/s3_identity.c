@@ -12,6 +12,7 @@
 
 #include "s3_call.h"
 #include "store_parts.h"
+#include "usher/util/typed_text.h"
 
 enum { HOST_BYTES = 256, RENEW_MARGIN_MS = 15 * 60 * 1000 };
 
@@ -21,7 +22,7 @@ const char *s3_variable(char *const environment[], const char *name)
 
     for (; *environment != NULL; environment++)
         if (strncmp(*environment, name, length) == 0 && (*environment)[length] == '=')
-            return *environment + length + 1;
+            return typed_text_skip_mark(*environment + length + 1);
     return "";
 }
 

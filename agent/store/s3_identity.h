@@ -4,7 +4,8 @@
 
 #include "usher/settings/settings.h"
 
-enum { S3_KEY_BYTES = 512, S3_TOKEN_BYTES = 8 * 1024, S3_ROLE_NAME_BYTES = 129, S3_REFUSAL_BYTES = 512 };
+/* Google's access tokens may have 12 KiB. AWS states no maximum for its session tokens. */
+enum { S3_KEY_BYTES = 512, S3_TOKEN_BYTES = 16 * 1024, S3_ROLE_NAME_BYTES = 129, S3_REFUSAL_BYTES = 512 };
 
 struct s3_identity {
     enum s3_identity_kind kind; /* UNKNOWN = none: the credentials are static */
@@ -14,7 +15,7 @@ struct s3_identity {
     char role_arn[PATH_BYTES], session_name[128];
 };
 
-/* The value of a variable in a NULL-terminated KEY=VALUE array, or "". */
+/* The value of a variable in a NULL-terminated KEY=VALUE array, without a byte-order mark; or "". */
 const char *s3_variable(char *const environment[], const char *name);
 
 /* Selects the service. With `wanted` UNKNOWN ("auto") that is STS or the container endpoint if the standard AWS

@@ -8,7 +8,7 @@
 #include "s3_call.h"
 #include "store_parts.h"
 #include "usher/core/net/url.h"
-#include "usher/util/text_file.h"
+#include "usher/util/typed_text.h"
 
 enum {
     IDENTITY_TOKEN_BYTES = 20 * 1000 + 1, /* the most that STS accepts */
@@ -191,6 +191,8 @@ static bool set_token(struct attempt *attempt, const char *source, const char *t
 {
     bool is_valid;
 
+    while (length > 0 && strchr(" \t\r\n", text[0]) != NULL)
+        text++, length--;
     while (length > 0 && strchr(" \t\r\n", text[length - 1]) != NULL)
         length--;
     is_valid = length > 0 && length < sizeof attempt->token;
@@ -210,7 +212,7 @@ static bool read_token_file(struct attempt *attempt, struct usher_error *err)
 {
     const char *path = attempt->access->identity.token_file;
     struct bounded_text text = {.max_bytes = RESPONSE_BYTES};
-    enum text_file_state state = text_file_read(path, RESPONSE_BYTES, &text, err);
+    enum text_file_state state = typed_text_read(path, RESPONSE_BYTES, &text, err);
     bool is_read;
 
     if (state == TEXT_FILE_ABSENT) {

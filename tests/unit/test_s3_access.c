@@ -80,6 +80,49 @@ static void the_bucket_address_is_derived(void **state)
     }
 }
 
+/* The names are those of the AWS SDKs' endpoint rules. */
+static void fips_and_dual_stack_select_the_endpoints(void **state)
+{
+    static const struct {
+        const char *region, *fips, *dual_stack, *s3, *sts; /* without `sts`, `s3` is a part of the error */
+    } rows[] = {
+        {"us-east-2", "false", "", "b.s3.us-east-2.amazonaws.com", "sts.us-east-2.amazonaws.com"},
+        {"us-east-2", "true", "0", "b.s3-fips.us-east-2.amazonaws.com", "sts-fips.us-east-2.amazonaws.com"},
+        {"us-east-2", "", "True\r", "b.s3.dualstack.us-east-2.amazonaws.com", "sts.us-east-2.api.aws"},
+        {"us-east-2", "1", "true", "b.s3-fips.dualstack.us-east-2.amazonaws.com", "sts-fips.us-east-2.api.aws"},
+        {"us-gov-west-1", "true", "", "b.s3-fips.us-gov-west-1.amazonaws.com", "sts.us-gov-west-1.amazonaws.com"},
+        {"cn-north-1", "", "true", "b.s3.dualstack.cn-north-1.amazonaws.com.cn",
+         "sts.cn-north-1.api.amazonwebservices.com.cn"},
+        {"eusc-de-east-1", "", "true", "b.s3.dualstack.eusc-de-east-1.amazonaws.eu",
+         "sts.eusc-de-east-1.api.amazonwebservices.eu"},
+        {"cn-north-1", "true", "", "no FIPS endpoints", NULL},
+        {"us-east-2", "\"true\"", "", "AWS_USE_FIPS_ENDPOINT is invalid", NULL},
+        {"us-east-2", "", "truer", "AWS_USE_DUALSTACK_ENDPOINT is invalid", NULL},
+    };
+    char fips[64], dual_stack[64], token[] = "AWS_WEB_IDENTITY_TOKEN_FILE=/token", role[] = "AWS_ROLE_ARN=arn",
+                                   url[128];
+    char *environment[] = {fips, dual_stack, token, role, NULL};
+    struct s3_settings settings = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        snprintf(settings.region, sizeof settings.region, "%s", rows[i].region);
+        snprintf(fips, sizeof fips, "AWS_USE_FIPS_ENDPOINT=%s", rows[i].fips);
+        snprintf(dual_stack, sizeof dual_stack, "AWS_USE_DUALSTACK_ENDPOINT=%s", rows[i].dual_stack);
+        assert_int_equal(s3_access_read("b", &settings, environment, &access, &err), rows[i].sts != NULL);
+        if (rows[i].sts == NULL) {
+            assert_non_null(strstr(err.text, rows[i].s3));
+            continue;
+        }
+        snprintf(url, sizeof url, "https://%s/", rows[i].sts);
+        assert_string_equal(access.host, rows[i].s3);
+        assert_string_equal(access.identity.url, url);
+    }
+    snprintf(settings.endpoint, sizeof settings.endpoint, "https://minio.example");
+    assert_true(read_access("b", &settings, "key", "secret", "AWS_USE_FIPS_ENDPOINT=maybe"));
+    assert_string_equal(access.host, "minio.example");
+}
+
 static void addressing_styles(void **state)
 {
     static const struct {
@@ -216,6 +259,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(credentials_are_read_from_a_file, scratch_make, scratch_remove),
         cmocka_unit_test(xml_elements_are_extracted),
         cmocka_unit_test(addressing_styles),
+        cmocka_unit_test(fips_and_dual_stack_select_the_endpoints),
         cmocka_unit_test_setup_teardown(credentials_are_read_from_the_home_directory, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
