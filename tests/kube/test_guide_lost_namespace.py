@@ -111,3 +111,16 @@ def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
     print(release.log("etcd-0").splitlines()[-1])
     walk.run("Without GitOps / If the pods do not become ready")
     check_recovered(release, walk, lost, ["a", "b", "c"])
+
+
+def test_backups_are_added_to_a_running_release(town, namespace, s3_url, tmp_path):  # noqa: F811
+    env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
+    walk = guides.Walk("docs/backup-restore.md", tmp_path, env, {"CREDENTIALS": "s3.env", "LOCATION": LOCATION})
+    (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
+    (tmp_path / "values.yaml").write_text(json.dumps({"snapshots": {"s3": {"endpoint": s3_url}}}))
+    release = Release(town, namespace)
+    install(release, walk)
+    wait_for_auth(release)
+    assert "snapshot" not in release.record()["data"]
+    walk.run("Scheduled backups")
+    wait_for_own_backup(release)

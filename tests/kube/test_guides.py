@@ -132,6 +132,21 @@ def test_looking_and_alerts(follow):
     assert f"{release.member_id('etcd-1'):x}" != old and archives(release, "etcd-1")
 
 
+@pytest.mark.slow
+def test_scale_restart_and_defragment(follow):
+    walk, release = follow("docs/scaling.md")
+    members = install(walk, release).ids()
+    walk.run("Scale up or down / Scale up")
+    release.check(5)
+    walk.run("Scale up or down / Scale down")
+    release.check(3)
+    pods = release.uids()
+    walk.run("Rolling restarts and node drains")
+    release.check(3)
+    assert release.ids() == members and not set(pods.values()) & set(release.uids().values())
+    follow("docs/maintenance.md", release.namespace)[0].run("Compact and defragment")
+
+
 def prometheus_rules():
     """The kind alone, as the Prometheus operator brings it."""
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
@@ -287,6 +302,7 @@ def test_restore(follow, tmp_path, rest):
     call(release.address("etcd-0"), "/v3/kv/put", {"key": encode("before"), "value": encode("x")})
     if rest == "a snapshot":
         walk.run("Take a snapshot")
+        walk.run("Take a snapshot / Without the plugin")
     release.kubectl("delete", "pvc", "data-etcd-1", "data-etcd-2", "--wait=false")
     release.end_pods("etcd-1", "etcd-2")
     release.lab.wait(lambda: "claim" not in release.log("etcd-1") and "no quorum" in release.log("etcd-1"), "etcd-1 waits for a quorum", 120)
