@@ -154,6 +154,21 @@ static enum secret_action decide_ca(struct run *run)
         .is_signer_trusted = run->listed[0] == '\0' || pki_bundle_contains(run->listed, run->signer.certificate)});
 }
 
+/* CAs that the members already have are not checked: a refusal would only stop the renewals. */
+static bool check_new_cas(const struct run *run, struct usher_error *err)
+{
+    int position;
+    const char *problem = pki_bundle_problem(run->bundle, run->listed, &position);
+
+    if (problem == NULL)
+        return true;
+    usher_error_set(err, "etcd cannot use CA certificate %d of the Secret %s: it %s. No certificate was changed",
+                    position, run->ca.name, problem);
+    usher_error_next(err, "remove it from that Secret, and create the CA as in docs/tls.md, \"Rotate the CA\". "
+                          "Certificates are not renewed until then");
+    return refuse(err);
+}
+
 static bool ensure_ca(struct run *run, struct usher_error *err)
 {
     enum secret_action action;
@@ -172,7 +187,7 @@ static bool ensure_ca(struct run *run, struct usher_error *err)
         usher_error_next(err, "add it there");
         return refuse(err);
     }
-    return action != SECRET_REFUSE_UNTRUSTED || refuse_untrusted(run, err);
+    return action == SECRET_REFUSE_UNTRUSTED ? refuse_untrusted(run, err) : check_new_cas(run, err);
 }
 
 static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *common_name, struct usher_error *err)

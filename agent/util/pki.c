@@ -1,6 +1,8 @@
 #include "usher/util/pki.h"
 
 #include <arpa/inet.h>
+#include <openssl/core_names.h>
+#include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -11,6 +13,7 @@
 #include "usher/util/certificate.h"
 
 enum { HOST_BYTES = 256, SERIAL_BITS = 127, DAY_S = 24 * 60 * 60, CLOCK_SKEW_S = 60 * 60 };
+enum { GO_MIN_CURVE_BITS = 224, GO_MIN_RSA_BITS = 1024 };
 
 struct key_pair {
     X509 *certificate;
@@ -179,7 +182,7 @@ static bool add_hosts(X509 *certificate, const char *hosts)
 static bool read_ca(const struct pki_pair *pair, struct key_pair *out, struct usher_error *err)
 {
     if (!read_pair(pair, out) || X509_check_ca(out->certificate) != 1)
-        return usher_error_set(err, "tls.crt and tls.key are not a CA certificate and its unencrypted key");
+        return usher_error_set(err, "tls.crt and tls.key are not a CA certificate (CA:TRUE) and its unencrypted key");
     return X509_cmp_current_time(X509_get0_notAfter(out->certificate)) > 0 ||
            usher_error_set(err, "the CA certificate has expired");
 }
@@ -239,17 +242,82 @@ const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair
     return cause;
 }
 
-bool pki_bundle_contains(const char *bundle, const char *certificate)
+static bool contains(const char *bundle, const X509 *wanted)
 {
-    X509 *wanted = read_certificate(certificate), *found;
     BIO *in = BIO_new_mem_buf(bundle, -1);
     bool is_there = false;
+    X509 *found;
 
     while (!is_there && wanted != NULL && in != NULL && (found = PEM_read_bio_X509(in, NULL, NULL, NULL)) != NULL) {
         is_there = X509_cmp(found, wanted) == 0;
         X509_free(found);
     }
     BIO_free(in);
+    return is_there;
+}
+
+bool pki_bundle_contains(const char *bundle, const char *certificate)
+{
+    X509 *wanted = read_certificate(certificate);
+    bool is_there = contains(bundle, wanted);
+
     X509_free(wanted);
     return is_there;
+}
+
+static bool is_supported_key(const EVP_PKEY *key)
+{
+    char curve[32] = "";
+
+    if (EVP_PKEY_is_a(key, "EC") && EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL) == 1) {
+        const char *nist_name = EC_curve_nid2nist(OBJ_sn2nid(curve));
+        return nist_name != NULL && nist_name[0] == 'P' && EVP_PKEY_get_bits(key) >= GO_MIN_CURVE_BITS;
+    }
+    return EVP_PKEY_is_a(key, "ED25519") || (EVP_PKEY_is_a(key, "RSA") && EVP_PKEY_get_bits(key) >= GO_MIN_RSA_BITS);
+}
+
+/* What OpenSSL accepts in a CA, and Go's crypto/x509 does not. Go accepts a version 1 certificate as a root. */
+static const char *ca_problem(X509 *ca)
+{
+    const EVP_PKEY *key = ca != NULL ? X509_get0_pubkey(ca) : NULL;
+    int is_explicit = 0;
+
+    if (key == NULL)
+        return "is not a readable certificate";
+    if (EVP_PKEY_get_int_param(key, OSSL_PKEY_PARAM_EC_DECODED_FROM_EXPLICIT_PARAMS, &is_explicit) == 1 && is_explicit)
+        return "has explicit curve parameters instead of a named curve";
+    if (!is_supported_key(key))
+        return "has an unsupported key type, curve or key size";
+    if (ASN1_STRING_type(X509_get0_serialNumber(ca)) == V_ASN1_NEG_INTEGER)
+        return "has a negative serial number";
+    if ((X509_get_extension_flags(ca) & (EXFLAG_INVALID | EXFLAG_CRITICAL)) != 0)
+        return "has a duplicate, invalid or unknown critical extension";
+    if (X509_get_version(ca) != X509_VERSION_1 && X509_check_ca(ca) != 1)
+        return "lacks the basic constraint CA:TRUE or the key usage keyCertSign";
+    return NULL;
+}
+
+/* etcd parses every PEM block as a certificate, whatever its label. */
+const char *pki_bundle_problem(const char *bundle, const char *accepted, int *out_position)
+{
+    BIO *in = BIO_new_mem_buf(bundle, -1);
+    const char *problem = NULL;
+    char *label, *headers;
+    unsigned char *der;
+    long length;
+
+    *out_position = 0;
+    while (problem == NULL && in != NULL && PEM_read_bio(in, &label, &headers, &der, &length) == 1) {
+        const unsigned char *end = der;
+        X509 *ca = d2i_X509(NULL, &end, length);
+        if (!contains(accepted, ca))
+            problem = ca_problem(end == der + length ? ca : NULL);
+        ++*out_position;
+        X509_free(ca);
+        OPENSSL_free(label);
+        OPENSSL_free(headers);
+        OPENSSL_clear_free(der, (size_t)length);
+    }
+    BIO_free(in);
+    return problem;
 }
