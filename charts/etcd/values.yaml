@@ -27,7 +27,7 @@ image:
   registry: ""
   # etcd image. It must have etcd and etcdctl in /usr/local/bin, and needs no shell
   repository: gcr.io/etcd-development/etcd
-  # etcd version, 3.4 to 3.7
+  # etcd version, 3.4 to 3.7. On arm64, 3.4 needs ETCD_UNSUPPORTED_ARCH=arm64 in `extraEnv`
   tag: v3.6.18
   # Image digest; overrides the tag
   digest: ""
@@ -42,7 +42,7 @@ usher:
     registry: ""
     # Image of the agent. The default name is not published: run `make image`, push it to your registry, and set this value
     repository: ghcr.io/etcd-usher/etcd-usher
-    # Version of etcd-usher
+    # Version of etcd-usher. Give each build its own tag: an upgrade with the same tag keeps the old agent
     tag: 0.2.0
     # Image digest; overrides the tag
     digest: ""
@@ -171,7 +171,7 @@ autoCompaction:
   mode: periodic
   # How much key history to keep, such as 1h. Empty: no auto-compaction, so the database grows unless a client compacts it
   retention: ""
-# Database size at which etcd refuses writes: bytes, or a whole number of M, Mi, G or Gi. Empty: etcd's default, 2Gi
+# Database size at which etcd refuses writes: bytes, or a size such as 8Gi, 1.5Gi or 8GB (8 * 10^9). Empty: etcd's default, 2Gi
 quotaBackendBytes: ""
 # Set the CA, user and password as ETCDCTL_ variables in the etcd container, so that `kubectl exec POD -- etcdctl` needs no flags for them.
 # etcdctl then rejects those flags
@@ -410,6 +410,11 @@ tls:
     duration: 2160h
     # How long before they expire they are renewed
     renewBefore: 720h
+    # Common name of the server certificate, for an issuer that requires one, as Vault does by default. With `tls.client.clientCertAuth`,
+    # also set `tls.usher.existingSecret`
+    commonName: ""
+    # Subject of the server certificate, in cert-manager's format. Empty: with your own issuer, a new Certificate gets the organization etcd
+    subject: {}
     # Extra DNS names for the certificates, such as those used from another Kubernetes cluster
     extraDnsNames: []
     # Extra IP addresses for the certificates

@@ -90,7 +90,7 @@ def test_typed_values_become_flags(option, values, flag):
 
 
 @pytest.mark.parametrize("values, expected", [
-    ("quotaBackendBytes=8GB", "quotaBackendBytes"),
+    ("quotaBackendBytes=8gb", "quotaBackendBytes"),
     ("quotaBackendBytes=8", "quotaBackendBytes"),
     ("quotaBackendBytes=1Gi,extraArgs={--quota-backend-bytes=5}", "remove one of the two"),
     ("autoCompaction.retention=1h,extraEnv[0].name=ETCD_AUTO_COMPACTION_MODE,extraEnv[0].value=revision", "remove one of the two"),

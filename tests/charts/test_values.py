@@ -132,7 +132,7 @@ REFUSED = [
     ("join.deferStart=true,scaledBy=helm", "join.deferStart cannot be combined with scaledBy=helm"),
     ("join.user=root", "join.user needs join.passwordSecret"),
     ("join.tlsSecret=x", "join.endpoints is empty"),
-    ("join.endpoints={etcd-0.west:2379}", 'join.endpoints: "etcd-0.west:2379" is not http(s)://HOST:PORT'),
+    ("join.endpoints={etcd-0.west}", 'join.endpoints: "etcd-0.west" is not http(s)://HOST:PORT'),
     ("join.endpoints={http://a:2379},usher.bootstrap=record", "usher.bootstrap is record, but join.endpoints"),
     ("join.expectClusterId=mine", 'join.expectClusterId is "mine"'),
     ("advertise.peerUrl=http://etcd.west:2380", "$(POD_NAME), $(POD_INDEX) or $(POD_IP)"),

@@ -48,14 +48,13 @@
 
 {{- /* The flags that have values of their own. These are missing after `helm upgrade --reuse-values` from an older chart. */}}
 {{- define "etcd.typedFlags" -}}
-{{- with (.Values.autoCompaction | default dict).retention }}
+{{- with include "etcd.retention" . }}
 auto-compaction-mode: {{ $.Values.autoCompaction.mode | default "periodic" }}
-auto-compaction-retention: {{ ternary . (int64 .) (kindIs "string" .) | quote }}
+auto-compaction-retention: {{ quote . }}
 {{- end }}
 {{- with .Values.quotaBackendBytes }}
 {{- $text := ternary . (int64 . | toString) (kindIs "string" .) }}
-{{- $units := dict "" 1 "M" 1000000 "G" 1000000000 "Mi" 1048576 "Gi" 1073741824 }}
-quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (regexFind "[A-Za-z]*$" $text)) | quote }}
+quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | quote }}
 {{- end }}
 {{- end }}
 
@@ -133,9 +132,15 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- end }}
 {{- end }}
 {{- with include "etcd.typedFlags" . | fromYaml }}
+{{- if and (hasKey . "quota-backend-bytes") (lt (int64 (get . "quota-backend-bytes")) 1000000) }}
+{{- $problems = append $problems (printf "quotaBackendBytes is %q: expected a size of at least 1M, such as 8Gi, 1.5Gi or 8GB" (toString $v.quotaBackendBytes)) }}
+{{- end }}
 {{- if and (eq (get . "auto-compaction-mode") "revision") (not (regexMatch "^[0-9]+$" (get . "auto-compaction-retention"))) }}
 {{- $problems = append $problems "autoCompaction.mode is revision, so autoCompaction.retention must be a number of revisions, such as 100000" }}
 {{- end }}
+{{- end }}
+{{- if and $v.tls.certManager.commonName $v.tls.client.clientCertAuth (not $v.tls.usher.existingSecret) }}
+{{- $problems = append $problems "tls.certManager.commonName with tls.client.clientCertAuth needs tls.usher.existingSecret: the agent would present the server certificate, and etcd takes its common name as a user name" }}
 {{- end }}
 {{- if and $v.tls.client.clientCertAuth (not $v.tls.client.enabled) }}
 {{- $problems = append $problems "tls.client.clientCertAuth needs tls.client.enabled" }}
@@ -170,16 +175,17 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- end }}
 {{- end }}
 {{- end }}
-{{- range $v.join.endpoints }}
+{{- range include "etcd.joinEndpoints" . | fromJsonArray }}
 {{- if not (regexMatch "^(https?://[^/]+:[0-9]+/?|dns:.+:[0-9]+|srv:.+)$" .) }}
-{{- $problems = append $problems (printf "join.endpoints: %q is not http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN" .) }}
+{{- $problems = append $problems (printf "join.endpoints: %q is not http(s)://HOST:PORT, HOST:PORT, dns:NAME:PORT or srv:DOMAIN" .) }}
 {{- end }}
 {{- end }}
 {{- $to := $v.snapshots.to }}
-{{- if not (regexMatch "^(|off|[0-9]+(s|m|h))$" $v.snapshots.every) }}
-{{- $problems = append $problems (printf "snapshots.every is %q: expected a duration such as 6h" $v.snapshots.every) }}
+{{- $every := include "etcd-usher.duration" $v.snapshots.every }}
+{{- if not (regexMatch "^(|off|[0-9]+(s|m|h))$" $every) }}
+{{- $problems = append $problems (printf "snapshots.every is %q: expected a duration such as 6h" $every) }}
 {{- end }}
-{{- $changes := $v.snapshots.changes | default "off" }}
+{{- $changes := include "etcd-usher.duration" $v.snapshots.changes | default "off" }}
 {{- $changesSeconds := mul (regexFind "^[0-9]+" $changes | atoi) (get (dict "s" 1 "m" 60 "h" 3600) (regexReplaceAll "^[0-9]+" $changes "") | default 0) }}
 {{- if and (ne $changes "off") (or (lt $changesSeconds 1) (gt $changesSeconds 3600)) }}
 {{- $problems = append $problems (printf "snapshots.changes is %q: expected a duration from 1s to 1h, such as 10s" $changes) }}
@@ -187,7 +193,7 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- if not (regexMatch "^(|s3://[^/]+(/.*)?|file:/.+)$" $to) }}
 {{- $problems = append $problems (printf "snapshots.to is %q: expected s3://BUCKET/PREFIX or file:/DIR" $to) }}
 {{- end }}
-{{- if and $v.snapshots.every (not $to) }}
+{{- if and $every (ne $every "off") (not $to) }}
 {{- $problems = append $problems "snapshots.every needs snapshots.to, the backup location" }}
 {{- end }}
 {{- if ne (hasPrefix "file:" $to) (not (empty $v.snapshots.existingClaim)) }}
@@ -207,6 +213,7 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- $problems = append $problems "snapshots.to is a bucket, but snapshots.s3.secretName is empty: set it to the Secret with the credentials, or set snapshots.s3.identity to use the pod's own identity" }}
 {{- end }}
 {{- range $name, $value := dict "usher.orphanAfter" $v.usher.orphanAfter "usher.ghostAfter" $v.usher.ghostAfter "usher.janitorAfter" $v.usher.janitorAfter }}
+{{- $value = include "etcd-usher.duration" $value }}
 {{- if not (regexMatch "^(|off|[0-9]+(ms|s|m|h))$" $value) }}
 {{- $problems = append $problems (printf "%s is %q: expected a duration such as 30s, 5m or 24h" $name $value) }}
 {{- end }}
@@ -214,7 +221,7 @@ quota-backend-bytes: {{ mul (regexFind "^[0-9]+" $text | atoi) (get $units (rege
 {{- if not (regexMatch "^(record|never|once:.+|)$" $v.usher.bootstrap) }}
 {{- $problems = append $problems (printf "usher.bootstrap is %q: expected record, never or once:NAME" $v.usher.bootstrap) }}
 {{- end }}
-{{- if not (regexMatch "^[0-9]+([.][0-9]+)?([KMGTP]i|[kMGTP])?$" $v.persistence.size) }}
+{{- if not (regexMatch "^[0-9]+([.][0-9]+)?([KMGTP]i|[kMGTP])?$" (include "etcd.quantity" $v.persistence.size)) }}
 {{- $problems = append $problems (printf "persistence.size is %q: expected a size such as 8Gi" $v.persistence.size) }}
 {{- end }}
 {{- if not (regexMatch "^[0-9a-fA-F]*$" $v.join.expectClusterId) }}

@@ -238,6 +238,31 @@ presents no client certificate. */}}
 {{- if and .Values.tls.client.enabled (or .Values.tls.client.clientCertAuth .Values.tls.usher.existingSecret) }}true{{ end -}}
 {{- end }}
 
+{{- /* `join.endpoints` as JSON. HOST:PORT gets its scheme here, because older agents need one. */}}
+{{- define "etcd.joinEndpoints" -}}
+{{- $scheme := ternary (include "etcd.clientScheme" .) "https" (not (or .Values.join.tlsSecret .Values.join.tlsServerName)) }}
+{{- $urls := list }}
+{{- range .Values.join.endpoints }}
+{{- $isBare := and (regexMatch "^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\]):[0-9]+$" .) (not (regexMatch "^(dns|srv):" .)) }}
+{{- $urls = append $urls (ternary (printf "%s://%s" $scheme .) . $isBare) }}
+{{- end }}
+{{- toJson $urls }}
+{{- end }}
+
+{{- /* A size as a Kubernetes quantity: 8GB is 8G, and 8 GiB is 8Gi. Any other value is returned unchanged. */}}
+{{- define "etcd.quantity" -}}
+{{- regexReplaceAll "^([0-9.]+) ?([kKMGTP]i?)B?$" . "${1}${2}" | replace "K" "k" | replace "ki" "Ki" }}
+{{- end }}
+
+{{- /* `autoCompaction.retention` for etcd, which knows no days. Empty if it is off. */}}
+{{- define "etcd.retention" -}}
+{{- with (.Values.autoCompaction | default dict).retention }}
+{{- if not (kindIs "string" .) }}{{ int64 . }}
+{{- else if regexMatch "[.d]" . }}{{ include "etcd-usher.duration" . }}
+{{- else if ne . "off" }}{{ . }}{{ end }}
+{{- end }}
+{{- end }}
+
 {{- define "etcd.joinIsRemote" -}}
 {{- if or .Values.join.tlsSecret .Values.join.tlsServerName .Values.join.user .Values.join.passwordSecret }}true{{ end -}}
 {{- end }}
@@ -324,9 +349,9 @@ statefulSet: {{ include "etcd.fullname" . }}
 serviceAccount: {{ include "etcd.serviceAccount" . }}
 peerUrl: {{ include "etcd.peerUrl" . | quote }}
 clientUrl: {{ include "etcd.clientUrl" . | quote }}
-endpoints: {{ (ternary (list $own) (concat (list $own) .Values.join.endpoints) (not (empty $remote))) | toJson }}
+endpoints: {{ (ternary (list $own) (concat (list $own) (include "etcd.joinEndpoints" . | fromJsonArray)) (not (empty $remote))) | toJson }}
 {{- if $remote }}
-remoteEndpoints: {{ .Values.join.endpoints | toJson }}
+remoteEndpoints: {{ include "etcd.joinEndpoints" . }}
 {{- end }}
 localEndpoint: {{ include "etcd.clientScheme" . }}://127.0.0.1:{{ int .Values.ports.client }}
 port: {{ int .Values.ports.usher }}
@@ -335,10 +360,10 @@ etcdVersion: {{ ternary .Values.image.tag "" (empty .Values.image.digest) | quot
 token: {{ .Values.initialClusterToken | default (printf "%s-%s" .Release.Namespace (include "etcd.fullname" .)) | quote }}
 expectClusterId: {{ .Values.join.expectClusterId | quote }}
 bootstrap: {{ ternary "record" "never" (empty .Values.join.endpoints) }}
-snapshotEvery: {{ .Values.snapshots.every | default (ternary "" "6h" (empty .Values.snapshots.to)) | quote }}
+snapshotEvery: {{ include "etcd-usher.duration" .Values.snapshots.every | default (ternary "" "6h" (empty .Values.snapshots.to)) | quote }}
 snapshotTo: {{ .Values.snapshots.to | quote }}
 snapshotKeep: {{ .Values.snapshots.keep | toJson }}
-snapshotChanges: {{ .Values.snapshots.changes | default "" | quote }}
+snapshotChanges: {{ include "etcd-usher.duration" .Values.snapshots.changes | quote }}
 snapshotCompress: {{ .Values.snapshots.compress | default false }}
 snapshotRecipients: {{ .Values.snapshots.recipients | default list | toJson }}
 env: {{- include "etcd.s3Env" . | nindent 2 }}

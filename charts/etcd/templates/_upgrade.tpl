@@ -146,7 +146,7 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- range (last .).spec.volumeClaimTemplates }}
 {{- if and $wanted.enabled (eq .metadata.name "data") }}
 {{- $size := toString .spec.resources.requests.storage }}
-{{- $growth := sub (include "etcd.bytes" $wanted.size) (include "etcd.bytes" $size) }}
+{{- $growth := sub (include "etcd.bytes" (include "etcd.quantity" $wanted.size)) (include "etcd.bytes" $size) }}
 {{- if $growth }}
 {{ printf "persistence.size is %s, the StatefulSet has %s, and Kubernetes cannot change that in place (docs/storage.md, %q)" $wanted.size $size (ternary "Grow the volumes" "Change the storage class" (gt $growth 0)) }}
 {{- end }}

@@ -1,3 +1,5 @@
+{{- /* Go's durations have no days. */}}
+{{- define "etcd.goDuration" }}{{ ternary (include "etcd-usher.duration" .) . (contains "d" .) }}{{ end }}
 {{- if .Values.tls.certManager.enabled }}
 {{- $cm := .Values.tls.certManager }}
 {{- $names := include "etcd.dnsNames" . | fromYamlArray }}
@@ -47,9 +49,23 @@ spec:
 as a user name. */}}
   {{- if eq $which "peer" }}
   commonName: {{ include "etcd.fullname" $ }}
+  {{- else }}
+  {{- with $cm.commonName }}
+  commonName: {{ quote . }}
   {{- end }}
-  duration: {{ $cm.duration }}
-  renewBefore: {{ $cm.renewBefore }}
+  {{- /* Some issuers need a subject. An existing Certificate keeps its own, because a change would reissue it. */}}
+  {{- $subject := ternary dict (dict "organizations" (list "etcd")) (not $cm.issuerRef.name) }}
+  {{- if and $subject ($.Capabilities.APIVersions.Has "cert-manager.io/v1") }}
+  {{- with lookup "cert-manager.io/v1" "Certificate" $.Release.Namespace (print (include "etcd.fullname" $) $suffix) }}
+  {{- $subject = .spec.subject }}
+  {{- end }}
+  {{- end }}
+  {{- with $cm.subject | default $subject }}
+  subject: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- end }}
+  duration: {{ include "etcd.goDuration" $cm.duration }}
+  renewBefore: {{ include "etcd.goDuration" $cm.renewBefore }}
   # etcd's HTTP gateway is a client of its own server, and peers are both.
   usages: [digital signature, key encipherment, server auth, client auth]
   dnsNames: {{- concat $names $cm.extraDnsNames | toYaml | nindent 4 }}

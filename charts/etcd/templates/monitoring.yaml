@@ -121,7 +121,7 @@ spec:
           annotations:
             summary: 'The last successful backup of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} is older than twice the backup interval. `etcd-usher status` in each pod shows the cause.'
             runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdSnapshotOld") }}
-        {{- if ne (.Values.snapshots.changes | default "off") "off" }}
+        {{- if ne (include "etcd-usher.duration" .Values.snapshots.changes | default "off") "off" }}
         - alert: EtcdContinuousBackupBehind
           expr: max(etcd_usher_changes_lag_seconds{ {{- $of -}} }) > 3 * max(etcd_usher_changes_interval_seconds{ {{- $of -}} }) + 60
           for: 5m

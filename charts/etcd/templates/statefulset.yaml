@@ -183,7 +183,7 @@ spec:
             medium: {{ . }}
             {{- end }}
             {{- with .Values.persistence.emptyDir.sizeLimit }}
-            sizeLimit: {{ . }}
+            sizeLimit: {{ include "etcd.quantity" . }}
             {{- end }}
         {{- end }}
         {{- with .Values.extraVolumes }}
@@ -207,7 +207,7 @@ spec:
         accessModes: {{- toYaml .Values.persistence.accessModes | nindent 10 }}
         resources:
           requests:
-            storage: {{ .Values.persistence.size }}
+            storage: {{ include "etcd.quantity" .Values.persistence.size }}
         {{- with .Values.persistence.storageClass }}
         storageClassName: {{ ternary "" . (eq . "-") | quote }}
         {{- end }}

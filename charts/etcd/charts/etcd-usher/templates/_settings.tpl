@@ -114,7 +114,24 @@ securityContext:
 {{- range $key, $value := .Values.usher | default dict }}
 {{- if not (or (kindIs "invalid" $value) (and (kindIs "string" $value) (eq $value ""))) }}{{ $_ := set $user $key (deepCopy $value) }}{{ end }}
 {{- end }}
-{{- toYaml (mergeOverwrite $settings $chart $user) -}}
+{{- $settings = mergeOverwrite $settings $chart $user -}}
+{{- range list "orphanAfter" "ghostAfter" "janitorAfter" "defragAt" "shrinkAt" "snapshotEvery" "snapshotChanges" }}
+{{- $_ := set $settings . (include "etcd-usher.duration" (get $settings .)) }}
+{{- end }}
+{{- toYaml $settings -}}
+{{- end }}
+
+{{- /* A duration in one unit, which every agent and etcd accept: 1h30m, 1.5h and 1d become seconds. YAML reads `off`
+as false. Any other value is returned unchanged. */}}
+{{- define "etcd-usher.duration" -}}
+{{- if kindIs "bool" . }}{{ ternary "on" "off" . }}
+{{- else if kindIs "invalid" . }}
+{{- else if and (regexMatch "^([0-9]+ms|[0-9]+([.][0-9]{1,3})?[smhd])+$" (toString .)) (not (regexMatch "^[0-9]+(ms|s|m|h)$" (toString .))) }}
+{{- $units := dict "ms" 1 "s" 1000 "m" 60000 "h" 3600000 "d" 86400000 }}
+{{- $ms := 0 }}
+{{- range regexFindAll "[0-9.]+[a-z]+" . -1 }}{{ $ms = add $ms (mulf (regexFind "[0-9.]+" .) (get $units (regexFind "[a-z]+" .)) | int64) }}{{ end }}
+{{- if mod $ms 1000 }}{{ $ms }}ms{{ else }}{{ div $ms 1000 }}s{{ end }}
+{{- else }}{{ . }}{{ end }}
 {{- end }}
 
 {{- /* Validates the merged settings. Every template that renders a container includes it. */}}
