@@ -150,6 +150,9 @@ def test_scaling_by_upgrade_changes_the_number_alone(api, namespace):
 
 def test_the_notes_commands_are_commands(api, namespace):
     """Each kubectl line of the notes that needs no running pod is typed as it stands."""
+    helm(api, "install", "etcd", charts.CHART, "-n", namespace)
+    api.kubectl("patch", "configmap", "etcd-usher", "-n", namespace, "--type=merge", "-p", '{"data":{"cluster-id":"cdf818194e3a8c32"}}')
+    helm(api, "uninstall", "etcd", "-n", namespace)
     notes = helm(api, "install", "etcd", charts.CHART, "-n", namespace).partition("NOTES:")[2]
     lines = [line.strip() for line in notes.splitlines() if line.startswith("  kubectl ")]
     assert len(lines) >= 6

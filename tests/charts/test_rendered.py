@@ -525,8 +525,9 @@ def test_notes_say_what_to_type_next(notes):
     for line in ("kubectl -n default rollout status statefulset/etcd", "helm -n default test etcd --logs",
                  "kubectl -n default exec etcd-0 -c etcd -- etcdctl member list -w table", "kubectl -n default scale statefulset/etcd --replicas=5",
                  "http://etcd.default.svc.cluster.local:2379", "kubectl -n default logs etcd-0 -c usher\n",
-                 '''kubectl -n default patch configmap etcd-usher --type=merge -p '{"data":{"permit":"forget=CLUSTER_ID"}}\''''):
+                 "logs etcd-test --all-containers", "No backups are scheduled", "kubectl usher"):
         assert line in text
+    assert "forget=" not in text
     assert "WARNING" not in notes("--set", "autoCompaction.retention=1h,usher.image.repository=YOUR/etcd-usher")
 
 
