@@ -1,11 +1,11 @@
-# Runs etcd-usher in a pod of the "new" StatefulSet.
+# Runs etcd-usher in a pod of the target StatefulSet.
 pod='' container=usher
 
 # Prints "POD CONTAINER" if the command succeeds in one of the agent's containers.
 run_in_either_container() { # POD WORD...
     local name
     for name in usher usher-init; do
-        new exec "$1" -c "$name" -- etcd-usher "${@:2}" >/dev/null && { say "$1 $name"; return; }
+        kubectl_target exec "$1" -c "$name" -- etcd-usher "${@:2}" >/dev/null && { say "$1 $name"; return; }
     done
     return 1
 }
@@ -20,8 +20,8 @@ enter_if() { # TEST POD...
 enter() { enter_if runs_agent "$@"; } # POD...
 
 # shellcheck disable=SC2046 # one word for each pod
-find_member_pod() { enter $(pods_of new); }
-usher() { new exec "$pod" -c "$container" -- etcd-usher "$@"; }
+find_member_pod() { enter $(pods_of target); }
+usher() { kubectl_target exec "$pod" -c "$container" -- etcd-usher "$@"; }
 
 # Runs an agent command, shows its progress, and succeeds if its JSON result reports success. The first release prints
 # no JSON result, so its text must match PHRASE, an extended regular expression.

@@ -27,7 +27,7 @@ approve_flag() { target_flag "$@"; }
 # An init container exits when it refuses, so the question is in the log of its last run.
 question_of_exited_init() {
     local log
-    log=$(new logs "$subject" -c usher-init --tail=10 2>/dev/null) || return 1
+    log=$(kubectl_target logs "$subject" -c usher-init --tail=10 2>/dev/null) || return 1
     question=$(grep '^{.*"permit":"' <<<"$log" | tail -n 1)
     [ -n "$question" ] || question=$(question_in_prose "$(tail -n 1 <<<"$log")")
 }
@@ -54,7 +54,7 @@ await_question() {
     until read_question; do
         status=$?
         [ $((SECONDS - since)) -lt 10 ] || return "$status"
-        [ "$(new get pod "$subject" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}' </dev/null)" != True ] || return "$status"
+        [ "$(kubectl_target get pod "$subject" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}' </dev/null)" != True ] || return "$status"
         sleep 1
     done
 }
@@ -70,7 +70,7 @@ show_question() {
 }
 
 # Prints "RESOURCE-VERSION/PERMITS".
-read_permits() { new get configmap "$config_map" -o 'jsonpath={.metadata.resourceVersion}/{.data.permit}' </dev/null; }
+read_permits() { kubectl_target get configmap "$config_map" -o 'jsonpath={.metadata.resourceVersion}/{.data.permit}' </dev/null; }
 permit_lines() { tr -d ' \t\r' <<<"${1#*/}" | tr , '\n' | grep .; }
 
 # A compare-and-swap that keeps the permits of other pods.
@@ -79,7 +79,7 @@ edit_permits() { # add|remove
     for try in 1 2 3; do
         found=$(read_permits) || return
         list=$({ permit_lines "$found" | grep -vxF "$permit"; [ "$1" = remove ] || say "$permit"; } | paste -sd, -)
-        new patch configmap "$config_map" --type=merge \
+        kubectl_target patch configmap "$config_map" --type=merge \
             -p "{\"metadata\":{\"resourceVersion\":\"${found%%/*}\"},\"data\":{\"permit\":$(json_string "$list")}}" >/dev/null </dev/null && return
     done
     return 1
@@ -90,7 +90,7 @@ await_permit_use() {
     local given=$permit record=$config_map found asks limit=60 since=$SECONDS
     if [ -n "$init_has_exited" ]; then
         limit=360
-        say "The pod reads the permit when Kubernetes restarts its init container, within 5 minutes. To restart it now: $(line_of new delete pod "$subject")"
+        say "The pod reads the permit when Kubernetes restarts its init container, within 5 minutes. To restart it now: $(printed_kubectl target delete pod "$subject")"
     fi
     while [ $((SECONDS - since)) -lt "$limit" ]; do
         progress "waiting for $subject to use the permit"
@@ -107,7 +107,7 @@ await_permit_use() {
     [ -z "$found" ] || permit_lines "$found" | grep -xF "$permit" >/dev/null ||
         fail "the permit is no longer in the set record, but $subject has not confirmed that it used it. Check the cluster: $(own_set_command status)" 4
     edit_permits remove || fail "$subject has not used the permit, and it could not be withdrawn. $state"
-    fail "$subject has not used the permit within $limit s, so it was withdrawn. See its log: $(line_of new logs "$subject" --all-containers --tail=3)" 4
+    fail "$subject has not used the permit within $limit s, so it was withdrawn. See its log: $(printed_kubectl target logs "$subject" --all-containers --tail=3)" 4
 }
 
 approve_command() {
@@ -116,8 +116,8 @@ approve_command() {
     find_target_of_pod "$@"
     grep -qxF "$subject" <<<"$target_pods" || fail "there is no pod $subject in $(namespace_text), or it is terminating. $state" 3
     await_question || case $? in
-        1) fail "$subject is not waiting for a permit. If it is not ready, see its log: $(line_of new logs "$subject" --all-containers --tail=3)" 3 ;;
-        *) fail "cannot read the permit request of $subject. Check the pod: $(line_of new describe pod "$subject")" ;;
+        1) fail "$subject is not waiting for a permit. If it is not ready, see its log: $(printed_kubectl target logs "$subject" --all-containers --tail=3)" 3 ;;
+        *) fail "cannot read the permit request of $subject. Check the pod: $(printed_kubectl target describe pod "$subject")" ;;
     esac
     show_question
     [ -n "$config_map" ] || fail "the set record of $subject is not a ConfigMap, so the permit has to be written to the file usher-permit. $state" 3

@@ -3,7 +3,7 @@
 # under which it refuses to are in fallback_checks.sh.
 first_pod() {
     local start
-    start=$(get new '{.spec.ordinals.start}')
+    start=$(statefulset_field target '{.spec.ordinals.start}')
     printf %s "$to_set-${start:-0}"
 }
 
@@ -14,7 +14,7 @@ send() { # FILE
     name=$(first_pod)
     for try in 1 2 3 4 5; do
         for container in usher usher-init; do
-            response=$(new exec -i "$name" -c "$container" -- etcd-usher receive <"$1" 2>&1 | plain)
+            response=$(kubectl_target exec -i "$name" -c "$container" -- etcd-usher receive <"$1" 2>&1 | plain)
             case $'\n'$response in *$'\n'file:/*) sed -n '/^file:/p' <<<"$response"; return ;; esac
             case $response in *'etcd-usher receive: '*) cause=$response ;; esac
         done
@@ -23,7 +23,7 @@ send() { # FILE
     [ -z "$cause" ] || fail "cannot copy $1 to the volume of $name. The cluster was not changed. The agent reported:
 $cause"
     fail "cannot copy $1 to the volume of $name: its container \"usher\" must be running. The cluster was not changed.
-  Only if that volume is permanently lost with its node, give the pod a new one: $(line_of new delete pvc "$(get new '{.spec.volumeClaimTemplates[0].metadata.name}')-$name") --wait=false; $(line_of new delete pod "$name")
+  Only if that volume is permanently lost with its node, give the pod a new one: $(printed_kubectl target delete pvc "$(statefulset_field target '{.spec.volumeClaimTemplates[0].metadata.name}')-$name") --wait=false; $(printed_kubectl target delete pod "$name")
   Then run: kubectl usher restore --from $1"
 }
 
@@ -34,7 +34,7 @@ try_to_read() {
     say "Checking that $pod can read $what."
     keys=$(current_s3_credentials) || keys='' hint="The check used the credentials that the pod started with. If the Secret has changed since, run this as a user who can read the Secret."
     for try in 1 2 3; do
-        response=$(say "$keys" | new exec -i "$pod" -c "$container" -- etcd-usher snapshot "$what" --check ${keys:+--s3-credentials=-} 2>&1)
+        response=$(say "$keys" | kubectl_target exec -i "$pod" -c "$container" -- etcd-usher snapshot "$what" --check ${keys:+--s3-credentials=-} 2>&1)
         status=$?
         response=$(plain <<<"$response")
         found=$(sed -n 's/ is whole: [0-9.]* [kM]B, .*//p' <<<"$response")
@@ -52,7 +52,7 @@ $hint}" 3
 # Counts all pods except those in --gone. A failed read does not prove that none is left.
 has_pods() {
     local found name
-    found=$(new get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}{"\n"}{end}') || return 0
+    found=$(kubectl_target get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}{"\n"}{end}') || return 0
     for name in $found; do
         [ "${name%/*}" != "$to_set" ] || is_gone "${name#*/}" || return 0
     done
@@ -66,7 +66,7 @@ until_all_ended() {
     while has_pods; do
         [ -n "$has_warned" ] || [ $((SECONDS - since)) -lt 60 ] || {
             has_warned=yes
-            say "  still waiting for all pods of $to_set to terminate: $(line_of new get pods -o wide)"
+            say "  still waiting for all pods of $to_set to terminate: $(printed_kubectl target get pods -o wide)"
             say "  If a pod's node is permanently shut down, delete the node: kubectl delete node NODE"
         }
         sleep 1
@@ -78,34 +78,34 @@ record_name() {
     setting=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value')
     say "${setting#configmap:}"
 }
-record_field() { new get configmap "$record" -o "jsonpath={.data.$1}"; }
+record_field() { kubectl_target get configmap "$record" -o "jsonpath={.data.$1}"; }
 
 # Ready pods do not prove success: they may have restarted the old cluster.
 await_new_cluster() { # OLD-ID REPLICAS
     local ready id since=$SECONDS awaited
     awaited=$(($2 - $(tr , '\n' <<<"$gone" | sort -u | grep -c "^$to_set-[0-9]*$")))
     progress "waiting for the new cluster"
-    until ready=$(get new '{.status.readyReplicas}') && [ "${ready:-0}" -ge $((awaited > 1 ? awaited : 1)) ] && id=$(record_field cluster-id) && [ -n "$id" ]; do
+    until ready=$(statefulset_field target '{.status.readyReplicas}') && [ "${ready:-0}" -ge $((awaited > 1 ? awaited : 1)) ] && id=$(record_field cluster-id) && [ -n "$id" ]; do
         [ $((SECONDS - since)) -lt 30 ] || { show_log_of "$(first_pod)"; since=$((SECONDS + 30)); }
         sleep 1
     done
-    new annotate statefulset "$to_set" etcd-usher.io/restoring- >/dev/null
+    kubectl_target annotate statefulset "$to_set" etcd-usher.io/restoring- >/dev/null
     [ "$id" != "$1" ] || fail "the old cluster $id has started again, and nothing was restored. Run the same command again"
     progress ''
     say "Done. Cluster $id has replaced $1. Remove the snapshot from the pod template, so that a later restore cannot reuse it (this restarts the pods one at a time):"
-    say "  $(line_of new "set env statefulset $to_set -c 'usher*' USHER_RESTORE_FROM-")"
+    say "  $(printed_kubectl target "set env statefulset $to_set -c 'usher*' USHER_RESTORE_FROM-")"
     say "Restart all clients that watch keys or log in with a password: their revisions and tokens belong to the old cluster."
 }
 
 stop_and_permit() { # OLD-ID REPLICAS LOCATION
     state="$to_set may be scaled to 0. To resume the restore: $(same_command)"
-    run_kubectl new annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" "etcd-usher.io/restored=$1/$source_digest" || fail "cannot annotate the StatefulSet $to_set; see kubectl's error above"
-    run_kubectl new scale statefulset "$to_set" --replicas=0 || fail "cannot scale $to_set to 0. $state"
+    print_and_run_kubectl target annotate --overwrite statefulset "$to_set" "etcd-usher.io/members=$2" "etcd-usher.io/restoring=$1" "etcd-usher.io/restored=$1/$source_digest" || fail "cannot annotate the StatefulSet $to_set; see kubectl's error above"
+    print_and_run_kubectl target scale statefulset "$to_set" --replicas=0 || fail "cannot scale $to_set to 0. $state"
     until_all_ended
     # Set this before the permit, or the pods could restore the snapshot that an earlier restore left in this variable.
-    run_kubectl new set env statefulset "$to_set" -c 'usher*' "USHER_RESTORE_FROM=$3" || fail "cannot set USHER_RESTORE_FROM. $state"
-    run_kubectl new patch configmap "$record" --type=merge -p "data: {permit: restore=$1}" || fail "cannot write the permit to the ConfigMap $record. $state"
-    run_kubectl new scale statefulset "$to_set" --replicas="$2" || fail "cannot scale $to_set to $2. $state"
+    print_and_run_kubectl target set env statefulset "$to_set" -c 'usher*' "USHER_RESTORE_FROM=$3" || fail "cannot set USHER_RESTORE_FROM. $state"
+    print_and_run_kubectl target patch configmap "$record" --type=merge -p "data: {permit: restore=$1}" || fail "cannot write the permit to the ConfigMap $record. $state"
+    print_and_run_kubectl target scale statefulset "$to_set" --replicas="$2" || fail "cannot scale $to_set to $2. $state"
 }
 
 # The selected pod has said that it does not know `etcd-usher restore`.
@@ -117,7 +117,7 @@ restore_old_pods() {
     [ -z "$moment$key_file" ] || needs_newer_agent "$(backup_flag_name)"
     say "$old_pod runs the first release of etcd-usher, so the old restore method is used. It scales $to_set to 0 and changes its pod template."
     say "It has fewer checks, and does not bring the old cluster back if the restore fails. To avoid it, upgrade etcd-usher in all pods first."
-    { replicas=$(get new '{.spec.replicas}') && begun=$(get new '{.metadata.annotations.etcd-usher\.io/restoring}'); } ||
+    { replicas=$(statefulset_field target '{.spec.replicas}') && begun=$(statefulset_field target '{.metadata.annotations.etcd-usher\.io/restoring}'); } ||
         fail "cannot read the StatefulSet $to_set; see kubectl's error above"
     record=$(record_name)
     [ -n "$record" ] || fail "$to_set has no set record (the state ConfigMap), which this command needs. See docs/backup-restore.md" 3
@@ -218,7 +218,7 @@ question_of_old_pod() {
     if [ "$container" = usher ]; then
         text=$(usher status 2>/dev/null </dev/null) && is_json "$text" && question_in_prose "$(json_field "$text" last_decision.text)"
     else
-        text=$(new logs "$pod" -c "$container" --tail=1 2>/dev/null) && question_in_prose "$text"
+        text=$(kubectl_target logs "$pod" -c "$container" --tail=1 2>/dev/null) && question_in_prose "$text"
     fi
 }
 

@@ -8,7 +8,7 @@ refuse_old_method() { fail "the old restore method is refused: $1. Nothing was c
 # Each of these conditions would lose volumes, restore the wrong snapshot, or keep the pods from starting again.
 refuse_unsafe_settings() {
     local policy partition bootstrap cause=''
-    { policy=$(get new '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}') && partition=$(get new '{.spec.updateStrategy.rollingUpdate.partition}') &&
+    { policy=$(statefulset_field target '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}') && partition=$(statefulset_field target '{.spec.updateStrategy.rollingUpdate.partition}') &&
         bootstrap=$(of_usher 'env[?(@.name=="USHER_BOOTSTRAP")].value'); } || fail "cannot read the StatefulSet $to_set; see kubectl's error above"
     [ "$policy" != Delete ] || cause='scaling to 0 would delete all volumes. Set persistentVolumeClaimRetentionPolicy.whenScaled to Retain'
     [ "${partition:-0}" -eq 0 ] || cause='the first pod would keep its old settings. Set updateStrategy.rollingUpdate.partition to 0'
@@ -25,7 +25,7 @@ volume_at() { # DIRECTORY
     for where in initContainers containers; do
         paths="$paths{range .spec.template.spec.${where}[?(@.name==\"usher\")].volumeMounts[*]}{.name} {.mountPath}{\"\\n\"}{end}"
     done
-    get new "$paths" | directory=$1/ awk '
+    statefulset_field target "$paths" | directory=$1/ awk '
         { sub(/\/*$/, "/", $2) }
         index(ENVIRON["directory"], $2) == 1 && length($2) > longest { longest = length($2); name = $1 }
         END { print name }'
@@ -34,8 +34,8 @@ volume_at() { # DIRECTORY
 # An emptyDir, a generic ephemeral volume and an inline CSI volume are deleted with their pod.
 refuse_temporary_volumes() {
     local lasting temporary data wal directory volume volumes=.spec.template.spec.volumes
-    { lasting=$(get new "{.spec.volumeClaimTemplates[*].metadata.name} {${volumes}[?(@.persistentVolumeClaim)].name} {${volumes}[?(@.hostPath)].name}") &&
-        temporary=$(get new "{${volumes}[?(@.emptyDir)].name}{${volumes}[?(@.ephemeral)].name}{${volumes}[?(@.csi)].name}"); } ||
+    { lasting=$(statefulset_field target "{.spec.volumeClaimTemplates[*].metadata.name} {${volumes}[?(@.persistentVolumeClaim)].name} {${volumes}[?(@.hostPath)].name}") &&
+        temporary=$(statefulset_field target "{${volumes}[?(@.emptyDir)].name}{${volumes}[?(@.ephemeral)].name}{${volumes}[?(@.csi)].name}"); } ||
         fail "cannot read the StatefulSet $to_set; see kubectl's error above"
     [[ -z ${lasting// /} || -n $temporary ]] || return 0
     data=$(of_usher 'env[?(@.name=="USHER_DATA_DIR")].value') wal=$(of_usher 'env[?(@.name=="USHER_WAL_DIR")].value')
@@ -51,7 +51,7 @@ refuse_temporary_volumes() {
 refuse_repetition() { # CLUSTER-ID
     local last
     source_digest=$(if [ -f "$what" ]; then tail -c 32 "$what"; else say "$what"; fi | sha256 | cut -c-16)
-    last=$(get new '{.metadata.annotations.etcd-usher\.io/restored}') || fail "cannot read the StatefulSet $to_set; see kubectl's error above"
+    last=$(statefulset_field target '{.metadata.annotations.etcd-usher\.io/restored}') || fail "cannot read the StatefulSet $to_set; see kubectl's error above"
     [[ -n $again || -z $1 || $last != */$source_digest || $last == $1/* ]] ||
         refuse_old_method "$to_set was already restored from $what. To discard the writes since then and restore it a second time, add --again"
 }
@@ -75,7 +75,7 @@ check_old_cluster() {
         [ -n "$was_referred" ] || is_first_release || refuse_old_method "$name may run a newer etcd-usher, which has not checked this $command. Run the command again"
         signs="$signs $(within_seconds 20 usher status --output=json 2>/dev/null | flatten_json | signs_of_life)"
     done
-    recorded=$(new get configmap "$record" -o 'jsonpath={.data}') || fail "cannot read the set record $record; see kubectl's error above"
+    recorded=$(kubectl_target get configmap "$record" -o 'jsonpath={.data}') || fail "cannot read the set record $record; see kubectl's error above"
     for sign in $signs; do
         [ "$sign" != quorum ] || { found=quorum; continue; }
         [[ $recorded == *"$sign"* ]] ||

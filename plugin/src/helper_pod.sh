@@ -1,4 +1,4 @@
-# A temporary pod that runs etcd-usher while the "new" StatefulSet has no pods.
+# A temporary pod that runs etcd-usher while the target StatefulSet has no pods.
 helper_pod='' has_helper_pod=''
 
 field() { [ -z "$2" ] || printf ',"%s":%s' "$1" "$2"; }
@@ -11,7 +11,7 @@ with_etcd_secrets() { # MOUNTS, as a JSON array
         while read -r volume path mount; do
             [[ -z $volume || " $secrets " != *" $volume "* || $mounts == *"\"mountPath\":\"$path\""* ]] || mounts="${mounts%]},$mount]"
         done
-    } <<<"$(get new '{.spec.template.spec.volumes[?(@.secret)].name}{"\n"}{range .spec.template.spec.containers[?(@.name=="etcd")].volumeMounts[*]}{.name} {.mountPath} {@}{"\n"}{end}')"
+    } <<<"$(statefulset_field target '{.spec.template.spec.volumes[?(@.secret)].name}{"\n"}{range .spec.template.spec.containers[?(@.name=="etcd")].volumeMounts[*]}{.name} {.mountPath} {@}{"\n"}{end}')"
     printf %s "$mounts"
 }
 
@@ -25,7 +25,7 @@ helper_parts() {
     for name in image env volumeMounts securityContext resources; do
         paths="${paths}usher.$name {$pod.initContainers$usher.$name}{$pod.containers$usher.$name}$end"
     done
-    get new "$paths"
+    statefulset_field target "$paths"
 }
 helper_part() { sed -n "s/^$1 //p" <<<"$parts"; }
 
@@ -57,18 +57,18 @@ start_helper_pod() {
     local before=$activity
     helper_pod=$to_set-errand has_helper_pod=yes
     at_exit delete_helper_pod
-    case $(new get pod "$helper_pod" --ignore-not-found -o 'jsonpath={.metadata.deletionTimestamp}/{.status.phase}') in
+    case $(kubectl_target get pod "$helper_pod" --ignore-not-found -o 'jsonpath={.metadata.deletionTimestamp}/{.status.phase}') in
         /Running) return ;;
         '' | / | /Pending) ;;
-        *) new delete pod "$helper_pod" --ignore-not-found >/dev/null ;; # also if it is terminating: this waits until it is gone
+        *) kubectl_target delete pod "$helper_pod" --ignore-not-found >/dev/null ;; # also if it is terminating: this waits until it is gone
     esac
     progress "starting the temporary pod $helper_pod"
-    { helper_pod_manifest | new apply -f - && new wait --for=condition=ContainersReady "pod/$helper_pod" --timeout=2m; } >/dev/null ||
-        fail "the temporary pod $helper_pod did not start.$(new get events --field-selector "involvedObject.name=$helper_pod,type=Warning" -o 'jsonpath={range .items[*]}{"\n"}  {.message}{end}' 2>/dev/null | plain)"
+    { helper_pod_manifest | kubectl_target apply -f - && kubectl_target wait --for=condition=ContainersReady "pod/$helper_pod" --timeout=2m; } >/dev/null ||
+        fail "the temporary pod $helper_pod did not start.$(kubectl_target get events --field-selector "involvedObject.name=$helper_pod,type=Warning" -o 'jsonpath={range .items[*]}{"\n"}  {.message}{end}' 2>/dev/null | plain)"
     progress "$before"
 }
 delete_helper_pod() {
-    [ -z "$has_helper_pod" ] || new delete pod "$helper_pod" --ignore-not-found --wait=false >/dev/null 2>&1
+    [ -z "$has_helper_pod" ] || kubectl_target delete pod "$helper_pod" --ignore-not-found --wait=false >/dev/null 2>&1
     has_helper_pod=''
 }
 
@@ -76,8 +76,8 @@ delete_helper_pod() {
 find_pod() {
     local since=$SECONDS
     until find_member_pod; do
-        [ "$(get new '{.spec.replicas}')" != 0 ] || { start_helper_pod; container=usher pod=$helper_pod; return; }
-        still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(line_of new get pods -o wide)" && since=$((SECONDS + 100))
+        [ "$(statefulset_field target '{.spec.replicas}')" != 0 ] || { start_helper_pod; container=usher pod=$helper_pod; return; }
+        still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(printed_kubectl target get pods -o wide)" && since=$((SECONDS + 100))
         sleep 1
     done
 }

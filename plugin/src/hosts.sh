@@ -25,23 +25,23 @@ hosts_flag() { migrate_flag "$@"; }
 names_of() { # SITE POD
     local site=$1 pod=$2 url service space
     for where in initContainers containers; do
-        url=$(get "$site" "{.spec.template.spec.${where}[?(@.name==\"usher\")].env[?(@.name==\"USHER_PEER_URL\")].value}")
+        url=$(statefulset_field "$site" "{.spec.template.spec.${where}[?(@.name==\"usher\")].env[?(@.name==\"USHER_PEER_URL\")].value}")
         [ -z "$url" ] || break
     done
     if [ -n "$url" ]; then
         url=${url#*://} url=${url%%:*}
-        space=$(get "$site" '{.metadata.namespace}')
+        space=$(statefulset_field "$site" '{.metadata.namespace}')
         url=${url//\$(POD_NAMESPACE)/$space}
         say "${url//\$(POD_NAME)/$pod}"
         return
     fi
-    service=$(get "$site" '{.spec.serviceName}') space=$(get "$site" '{.metadata.namespace}')
+    service=$(statefulset_field "$site" '{.spec.serviceName}') space=$(statefulset_field "$site" '{.metadata.namespace}')
     say "$pod.$service $pod.$service.$space $pod.$service.$space.svc $pod.$service.$space.svc.cluster.local"
 }
 
 host_entries() { # SITE REPLICAS ADDRESSES: prints "ADDRESS NAME..."
     local number name names address start
-    start=$(get "$1" '{.spec.ordinals.start}')
+    start=$(statefulset_field "$1" '{.spec.ordinals.start}')
     for ((number = ${start:-0}; number < ${start:-0} + $2; number++)); do
         name="$(set_of "$1")-$number"
         names=$(names_of "$1" "$name") address=$(awk -v pod="$name" '$1 == pod { print $2 }' <<<"$3")
@@ -62,20 +62,20 @@ aliases_json() {
 print_hosts() { # SITE OTHER-SITE
     local replicas found entries address names
     aliases=null
-    replicas=$(get "$1" '{.spec.replicas}') || fail "cannot read the $(role_of "$1") StatefulSet $(set_of "$1"); see kubectl's error above"
-    [ -n "$replicas" ] || { say "# The $(role_of "$1") StatefulSet $(set_of "$1") does not exist yet. Run this again after you install it."; return; }
+    replicas=$(statefulset_field "$1" '{.spec.replicas}') || fail "cannot read the $1 StatefulSet $(set_of "$1"); see kubectl's error above"
+    [ -n "$replicas" ] || { say "# The $1 StatefulSet $(set_of "$1") does not exist yet. Run this again after you install it."; return; }
     [ "$replicas" -gt 0 ] || replicas=${members:-3}
-    found=$(addresses "$1" "$(get "$1" '{.spec.serviceName}')" "$(set_of "$1")") || exit
+    found=$(addresses "$1" "$(statefulset_field "$1" '{.spec.serviceName}')" "$(set_of "$1")") || exit
     entries=$(host_entries "$1" "$replicas" "$found")
     [ "$output" != json ] || { aliases=$(aliases_json <<<"$entries"); return; }
-    say "# The addresses of the $(role_of "$1"), for the pod template of the $(role_of "$2"):"
+    say "# The addresses of the $1, for the pod template of the $2:"
     say "hostAliases:"
     while read -r address names; do say "  - {ip: $address, hostnames: [${names// /, }]}"; done <<<"$entries"
     case $found in
         '' | *' pod'*) say "# These are the pods' own addresses, which change when a pod restarts. For stable addresses, give each pod a load balancer: kubectl usher names --services" ;;
         *' hostname'*) say "# These are the current addresses of the load balancers' host names. Run this command again if they change." ;;
     esac
-    say "# The same entries, for CoreDNS in the cluster of the $(role_of "$2"):"
+    say "# The same entries, for CoreDNS in the cluster of the $2:"
     say "# hosts {"
     say "$entries" | sed 's/^/#     /'
     say "#     fallthrough"
@@ -87,8 +87,8 @@ hosts_command() {
     state='Nothing was changed.'
     progress "reading the addresses of the source and the target"
     check_move_flags
-    print_hosts old new
+    print_hosts source target
     source=$aliases
-    print_hosts new old
+    print_hosts target source
     result="{\"ok\":true,\"source\":$source,\"target\":$aliases}"
 }

@@ -1,6 +1,6 @@
 # `kubectl usher move` carries out the steps that `etcd-usher move` decides from the member list and the two StatefulSets. It keeps no state,
 # so it may be killed at any time, and the same command resumes.
-losing=old gaining=new both_sites_run=''
+losing=source gaining=target both_sites_run=''
 
 remember_full_size() { # SITE REPLICAS FULL-SIZE WANTED: prints the number
     local site=$1 replicas=$2 full_size=$3 wanted=$4
@@ -9,7 +9,7 @@ remember_full_size() { # SITE REPLICAS FULL-SIZE WANTED: prints the number
     if [ "$full_size" -eq 0 ]; then
         full_size=${wanted:-$replicas}
         [ -n "$dry" ] || [ "$full_size" -eq 0 ] ||
-            "$site" annotate --overwrite statefulset "$(set_of "$site")" "etcd-usher.io/members=$full_size" >/dev/null ||
+            kubectl_at "$site" annotate --overwrite statefulset "$(set_of "$site")" "etcd-usher.io/members=$full_size" >/dev/null ||
             fail "cannot annotate the StatefulSet $(set_of "$site"); see kubectl's error above"
     fi
     printf %s "$full_size"
@@ -19,8 +19,8 @@ remember_full_size() { # SITE REPLICAS FULL-SIZE WANTED: prints the number
 # restarting pod will return, so it must not count as dead.
 kept_pods() { # REPLICAS
     local found start number
-    { start=$(get "$losing" '{.spec.ordinals.start}') && found=$(ready_pods "$losing"); } ||
-        fail "cannot list the pods of the $(role_of "$losing"); see kubectl's error above"
+    { start=$(statefulset_field "$losing" '{.spec.ordinals.start}') && found=$(ready_pods "$losing"); } ||
+        fail "cannot list the pods of the $losing; see kubectl's error above"
     {
         [ -z "$found" ] || say "$found"
         for ((number = ${start:-0}; number < ${start:-0} + $1; number++)); do say "$(set_of "$losing")-$number/"; done
@@ -50,10 +50,10 @@ prepare() {
 
 ask_for_clients() {
     local name
-    say "  Point your clients at the $(role_of "$gaining"). Source and target serve the same data, so clients can switch in any order."
+    say "  Point your clients at the $gaining. Source and target serve the same data, so clients can switch in any order."
     name=$(ready_pods "$losing" | sed -n '1s|/.*||p')
     case $name/$words in
-        ?*/source=*:agent\ *) say "  To see which clients still use the $(role_of "$losing") (column CLIENTS): $(line_of "$losing" exec "$name" -c usher -- etcd-usher status --output=table)" ;;
+        ?*/source=*:agent\ *) say "  To see which clients still use the $losing (column CLIENTS): $(printed_kubectl "$losing" exec "$name" -c usher -- etcd-usher status --output=table)" ;;
     esac
     [ "$clients" = moved ] || [ -n "$dry" ] && return
     [ -t 0 ] && ask_yes_no "  Have all clients switched?" && return
@@ -68,20 +68,20 @@ ask_for_clients() {
 wait_for_pod_deletion() { # QUORUM
     local number start found name=''
     while :; do
-        if number=$(get "$losing" '{.spec.replicas}') && start=$(get "$losing" '{.spec.ordinals.start}') && name=$(set_of "$losing")-$((number + ${start:-0})) &&
-            found=$("$losing" get pod "$name" --ignore-not-found -o 'jsonpath={.metadata.name}/{.metadata.deletionTimestamp}'); then
+        if number=$(statefulset_field "$losing" '{.spec.replicas}') && start=$(statefulset_field "$losing" '{.spec.ordinals.start}') && name=$(set_of "$losing")-$((number + ${start:-0})) &&
+            found=$(kubectl_at "$losing" get pod "$name" --ignore-not-found -o 'jsonpath={.metadata.name}/{.metadata.deletionTimestamp}'); then
             case $found in ?*/) ;; *) return 0 ;; esac
         fi
         linger pod-deletion "$1" "the StatefulSet has not deleted the pod $name yet"
     done
 }
 
-scale_site() { run_kubectl "$1" scale statefulset "$(set_of "$1")" --replicas="$2"; }
+scale_site() { print_and_run_kubectl "$1" scale statefulset "$(set_of "$1")" --replicas="$2"; }
 
 take_step() { # STEP NUMBER MEMBER QUORUM
     case $1 in
         prepare) prepare && prepared=prepared ;;
-        scale-target) [ "$gaining" = old ] || delete_helper_pod; both_sites_run=yes; scale_site "$gaining" "$2" ;;
+        scale-target) [ "$gaining" = source ] || delete_helper_pod; both_sites_run=yes; scale_site "$gaining" "$2" ;;
         scale-source) scale_site "$losing" "$2" ;;
         handover) say "  etcd-usher transfer-leader ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 usher_indented handover "$3" ;;
         retire) say "  etcd-usher remove-member ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { wait_for_pod_deletion "$4"; within_seconds 90 usher_indented retire "$3"; } ;;
@@ -157,7 +157,7 @@ migrate_command() {
     [ "$output" != json ] || at_exit set_move_result
     progress "reading both StatefulSets"
     check_move_flags
-    [ -z "$back" ] || { prepared=prepared losing=new gaining=old; }
+    [ -z "$back" ] || { prepared=prepared losing=target gaining=source; }
     [ -z "$dry" ] || say "Migration plan (dry run; nothing is changed):"
     keep_names
     while :; do
@@ -174,12 +174,12 @@ finish() {
     progress "comparing the data of all members"
     # At the end of a rollback, the pod that was queried so far may be the last one to terminate.
     until confirmed "$released_verify_result" verify; do
-        ! enter "$pod" || fail "the migration finished, but the members' data differs or could not be compared. For details, run: $(line_of new exec "$pod" -c "$container" -- etcd-usher verify)"
+        ! enter "$pod" || fail "the migration finished, but the members' data differs or could not be compared. For details, run: $(printed_kubectl target exec "$pod" -c "$container" -- etcd-usher verify)"
         find_pod
     done
     progress "removing the DNS names"
     forget_names --remove
     progress ''
-    say "The volumes of the $(role_of "$losing") still hold the data of its removed members. The cluster no longer uses them."
-    [ -n "$back" ] || say "If $to_set is a release of charts/etcd: remove \`join\` from its values, confirm \`replicaCount: $(get new '{.spec.replicas}')\`, and upgrade it."
+    say "The volumes of the $losing still hold the data of its removed members. The cluster no longer uses them."
+    [ -n "$back" ] || say "If $to_set is a release of charts/etcd: remove \`join\` from its values, confirm \`replicaCount: $(statefulset_field target '{.spec.replicas}')\`, and upgrade it."
 }

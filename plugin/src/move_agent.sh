@@ -2,13 +2,13 @@
 answer='' # one line for each step: STEP NUMBER MEMBER REASON QUORUM TEXT, where QUORUM is HEALTHY/VOTERS/TOLERANCE, none or unknown
 
 ready_pods() { # SITE: prints NAME/ADDRESS
-    "$1" get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.deletionTimestamp}/{.status.conditions[?(@.type=="Ready")].status}/{.metadata.name}/{.status.podIP}{"\n"}{end}' |
+    kubectl_at "$1" get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.deletionTimestamp}/{.status.conditions[?(@.type=="Ready")].status}/{.metadata.name}/{.status.podIP}{"\n"}{end}' |
         sed -n "s|^$(set_of "$1")//True/||p"
 }
 
 # Ready pods come first, because the others may be on a failed node.
 # shellcheck disable=SC2046 # one word for each pod
-choose_pod() { enter $(ready_pods new | cut -d/ -f1) || find_pod; }
+choose_pod() { enter $(ready_pods target | cut -d/ -f1) || find_pod; }
 
 # Converts the agent's JSON to the format of `answer`. Fails if there is no step or a line is incomplete: `kubectl exec` can lose output.
 steps_from_json() {

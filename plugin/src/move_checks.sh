@@ -30,7 +30,7 @@ finding() { printf '    "%s": "%s",\n' name "$1" severity "$2" sentence "$3" fix
 probe_with_etcdctl() { # POD URL
     local severity=stop
     case ,$ignored_checks, in *,name-unknown,*) severity=warn ;; esac
-    case $(old exec "$1" -- etcdctl --endpoints="$2" --command-timeout=3s endpoint status 2>&1 </dev/null) in
+    case $(kubectl_source exec "$1" -- etcdctl --endpoints="$2" --command-timeout=3s endpoint status 2>&1 </dev/null) in
         *'no such host'*)
             finding name-unknown "$severity" "the source cannot reach the target: its DNS does not resolve the host name in $2" \
                 "Add the name to the DNS of the source: $(command_for_sites hosts)"
@@ -44,8 +44,8 @@ probe_with_etcdctl() { # POD URL
 # Each source pod tries the peer port that preflight holds open. A new member that the source cannot reach would stay a learner.
 probe_url() { # URL
     local name response
-    for name in $(pods_of old); do
-        response=$(old exec "$name" -c usher -- etcd-usher preflight --reach="$1" --output=json ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>/dev/null </dev/null)
+    for name in $(pods_of source); do
+        response=$(kubectl_source exec "$name" -c usher -- etcd-usher preflight --reach="$1" --output=json ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>/dev/null </dev/null)
         checked "$response"
         case $?/$response in
             0/*'"ignored": true'*) ;;
@@ -74,9 +74,9 @@ target_etcd_flags() {
     local etcd='.spec.template.spec.containers[?(@.name=="etcd")]' name value
     {
         # shellcheck disable=SC2046 # one word for each ConfigMap
-        config_map_variables new $(get new "{$etcd.envFrom[*].configMapRef.name}") | as_flags
-        get new "{range $etcd.env[*]}{.name}={.value}{\"\\n\"}{end}" | as_flags
-        get new "{$etcd.command[*]} {$etcd.args[*]}" | from_words
+        config_map_variables target $(statefulset_field target "{$etcd.envFrom[*].configMapRef.name}") | as_flags
+        statefulset_field target "{range $etcd.env[*]}{.name}={.value}{\"\\n\"}{end}" | as_flags
+        statefulset_field target "{$etcd.command[*]} {$etcd.args[*]}" | from_words
     } | while IFS='=' read -r name value; do
         case $name in name | *cert-file | *key-file | *ca-file | config-file) ;; *) is_taken "$name" || continue ;; esac
         case $value in '' | *' '*) ;; *) printf -- '--%s=%s ' "$name" "$value" ;; esac

@@ -18,15 +18,15 @@ explain_failed_node() { # SITE POD NODE QUORUM
     case $4 in */*) ;; *) return ;; esac
     say "Only if the node is permanently shut down, run:"
     if [ "$1" = "$gaining" ] && [[ $(replica_counts "$1") == *:agent ]]; then
-        for claim in $(get "$1" '{.spec.volumeClaimTemplates[*].metadata.name}'); do say "  $(line_of "$1" delete pvc "$claim-$2" --wait=false)"; done
+        for claim in $(statefulset_field "$1" '{.spec.volumeClaimTemplates[*].metadata.name}'); do say "  $(printed_kubectl "$1" delete pvc "$claim-$2" --wait=false)"; done
     fi
-    say "  $(line_of "$1" delete node "$3")"
+    say "  $(printed_kubectl "$1" delete node "$3")"
 }
 
 # Prints the status of the node's Ready condition, "deleted", or nothing if the node cannot be read.
 node_status() { # SITE NODE
     local found
-    found=$("$1" get node "$2" --ignore-not-found -o 'jsonpath={.metadata.name}/{.status.conditions[?(@.type=="Ready")].status}' 2>/dev/null </dev/null) || return 0
+    found=$(kubectl_at "$1" get node "$2" --ignore-not-found -o 'jsonpath={.metadata.name}/{.status.conditions[?(@.type=="Ready")].status}' 2>/dev/null </dev/null) || return 0
     found=${found:-/deleted}
     say "${found#*/}"
 }
@@ -43,15 +43,15 @@ explain_pods() { # SITE QUORUM
         [ -z "$ending" ] || cause='it is terminating'
         [[ -n $node && -z $cause ]] || status=1
         say "The pod $name in $(context_of "$1")${node:+, on the node $node,} is not ready${cause:+: $cause}"
-        if [ -n "$node" ] && [ -z "$cause" ]; then say "  $(line_of "$1" logs "$name" --all-containers --tail=10)"; else say "  $(line_of "$1" describe pod "$name")"; fi
-    done <<<"$("$1" get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}|{.metadata.name}|{.spec.nodeName}|{.status.conditions[?(@.type=="Ready")].status}|{.metadata.deletionTimestamp}|{.status.conditions[?(@.type=="PodScheduled")].message}{.status.initContainerStatuses[*].state.waiting.reason}{.status.containerStatuses[*].state.waiting.message}{"\n"}{end}')"
+        if [ -n "$node" ] && [ -z "$cause" ]; then say "  $(printed_kubectl "$1" logs "$name" --all-containers --tail=10)"; else say "  $(printed_kubectl "$1" describe pod "$name")"; fi
+    done <<<"$(kubectl_at "$1" get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}|{.metadata.name}|{.spec.nodeName}|{.status.conditions[?(@.type=="Ready")].status}|{.metadata.deletionTimestamp}|{.status.conditions[?(@.type=="PodScheduled")].message}{.status.initContainerStatuses[*].state.waiting.reason}{.status.containerStatuses[*].state.waiting.message}{"\n"}{end}')"
     return "$status"
 }
 
 explain_wait() { # REASON QUORUM
     local network is_explained=''
-    explain_pods new "$2" || is_explained=yes
-    explain_pods old "$2" || is_explained=yes
+    explain_pods target "$2" || is_explained=yes
+    explain_pods source "$2" || is_explained=yes
     if [ "$1" = order-no-quorum ]; then
         network=$(within_seconds 30 usher preflight --output=json 2>/dev/null | show_findings)
     else

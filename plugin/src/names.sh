@@ -53,7 +53,7 @@ check_names_flags() {
 
 print_source_addresses() {
     local found name address list=''
-    found=$(addresses old "${source_service#*/}" "$from_set") || exit
+    found=$(addresses source "${source_service#*/}" "$from_set") || exit
     while read -r name address _; do
         [ -n "$name" ] || continue
         [ "$output" = json ] || say "$name $address"
@@ -80,7 +80,7 @@ names_command() {
     progress "reading the names and addresses of the source and the target"
     if [ "$names_action" = remove ]; then
         progress "deleting the DNS names"
-        { remove_names new "${from_named:+$from_set}" && remove_names old "${to_named:+$to_set}"; } || fail "cannot delete the DNS names. $state"
+        { remove_names target "${from_named:+$from_set}" && remove_names source "${to_named:+$to_set}"; } || fail "cannot delete the DNS names. $state"
         say "Deleted the DNS names in contexts $from and $to."
         return
     fi
@@ -90,12 +90,12 @@ names_command() {
         [ "$output" = json ] || say "$from_set $to_set"
         return
     fi
-    source_service=$(read_service old "$from_set") || exit
+    source_service=$(read_service source "$from_set") || exit
     [ "$names_action" != addresses ] || { print_source_addresses; return; }
-    target_service=$(read_service new "$to_set") || exit
+    target_service=$(read_service target "$to_set") || exit
     case $names_action in
-        source-services) pod_services old ;;
-        target-services) pod_services new ;;
+        source-services) pod_services source ;;
+        target-services) pod_services target ;;
         keep) keep_names_until_stopped ;;
         *) progress "updating the DNS names"; renew ;;
     esac

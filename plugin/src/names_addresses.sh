@@ -15,7 +15,7 @@ resolve_host() { # HOST
 # each address of its host name. Otherwise KIND is "pod". A terminating pod is listed until its successor has an address.
 addresses() { # SITE SERVICE SET
     local found name address kind resolved
-    found=$("$1" get pods,services -o 'jsonpath={range .items[*]}{.kind}|{.metadata.name}|{.spec.subdomain}|{.spec.hostname}|{.status.phase}|{.status.podIP}|{.metadata.deletionTimestamp}|{.status.loadBalancer.ingress[0].ip}|{.status.loadBalancer.ingress[0].hostname}{"\n"}{end}') || return
+    found=$(kubectl_at "$1" get pods,services -o 'jsonpath={range .items[*]}{.kind}|{.metadata.name}|{.spec.subdomain}|{.spec.hostname}|{.status.phase}|{.status.podIP}|{.metadata.deletionTimestamp}|{.status.loadBalancer.ingress[0].ip}|{.status.loadBalancer.ingress[0].hostname}{"\n"}{end}') || return
     awk -F'|' -v service="$2" -v set="$3" '
         $1 == "Service" && $8 $9 != "" && $2 ~ "^" set "-[0-9]+$" { balancer[$2] = $8 != "" ? $8 " fixed" : $9 " hostname" }
         $1 == "Pod" && $3 == service && $6 != "" && $5 != "Succeeded" && $5 != "Failed" && ($7 == "" || !($4 in own)) { own[$4] = $6 }
@@ -31,7 +31,7 @@ addresses() { # SITE SERVICE SET
 # Prints a warning if names that this plugin published on SITE can become stale.
 unmaintained_names() { # SITE
     local kind refresh
-    read -r kind refresh <<<"$("$1" get services -l "$label" --request-timeout=10s \
+    read -r kind refresh <<<"$(kubectl_at "$1" get services -l "$label" --request-timeout=10s \
         -o 'jsonpath={range .items[*]}{.metadata.annotations.etcd-usher\.io/addresses} {.metadata.annotations.etcd-usher\.io/refresh}{"\n"}{end}' 2>/dev/null </dev/null | sort -r | plain)"
     case $kind in
         pod) say "the DNS names of this migration point to pod addresses, and only a running \`kubectl usher migrate\` or \`names --keep\` updates them." \
@@ -45,11 +45,11 @@ unmaintained_names() { # SITE
 pod_services() { # SITE
     local set count number start
     set=$(set_of "$1")
-    { count=$({ get old '{.spec.replicas}{"\n"}' && get "$1" '{.spec.replicas}{"\n"}'; } | sort -n | tail -n 1) && start=$(get "$1" '{.spec.ordinals.start}'); } ||
+    { count=$({ statefulset_field source '{.spec.replicas}{"\n"}' && statefulset_field "$1" '{.spec.replicas}{"\n"}'; } | sort -n | tail -n 1) && start=$(statefulset_field "$1" '{.spec.ordinals.start}'); } ||
         fail "cannot read the StatefulSets; see kubectl's error above"
     warn "WARNING: these Services expose etcd. They are internal on AWS, Azure, Google Cloud and Yandex Cloud, and may be PUBLIC elsewhere"
     say "# WARNING: with another provider, add its annotation for internal load balancers or spec.loadBalancerSourceRanges."
-    say "# After the migration: $(line_of "$1" delete services -l "etcd-usher.io/exposes=$set")"
+    say "# After the migration: $(printed_kubectl "$1" delete services -l "etcd-usher.io/exposes=$set")"
     for ((number = ${start:-0}; number < ${start:-0} + count; number++)); do
         cat <<TEXT
 ---

@@ -4,14 +4,6 @@
 label='etcd-usher.io/names-of' # its value is the StatefulSet whose pods are published
 owner='' source_service='' target_service=''
 
-at() { # SITE ARGUMENT...: runs kubectl in that context; the caller passes the namespace
-    local context
-    context=$(context_of "$1")
-    shift
-    kubectl --context "$context" "$@"
-}
-context_of() { [ "$1" = old ] && printf %s "$from" || printf %s "$to"; }
-
 # --- selecting the StatefulSets ---
 # A target that was installed with `kubectl usher values` names its source in an annotation.
 detect_sets() {
@@ -23,17 +15,17 @@ detect_sets() {
             [ -n "$follows" ] || continue
             [ "${from_set:-$follows}" = "$follows" ] || continue
             count=$((count + 1)) found="$found${found:+, }$name" to_set=$name
-        done <<<"$(new get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.annotations.etcd-usher\.io/from-set}{"\n"}{end}' 2>/dev/null)"
+        done <<<"$(kubectl_target get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.annotations.etcd-usher\.io/from-set}{"\n"}{end}' 2>/dev/null)"
         [ "$count" -le 1 ] || fail "several StatefulSets in context $to are migration targets: select one with --to-set ($found)" 3
         to_set=${to_set:-etcd}
     fi
-    [ -n "$from_set" ] || from_set=$(new get statefulset "$to_set" --ignore-not-found -o 'jsonpath={.metadata.annotations.etcd-usher\.io/from-set}' 2>/dev/null)
+    [ -n "$from_set" ] || from_set=$(kubectl_target get statefulset "$to_set" --ignore-not-found -o 'jsonpath={.metadata.annotations.etcd-usher\.io/from-set}' 2>/dev/null)
     from_set=${from_set:-etcd}
 }
 
 read_service() { # SITE SET: prints NAMESPACE/SERVICE
     local found
-    found=$("$1" get statefulset "$2" --ignore-not-found -o 'jsonpath={.metadata.namespace}/{.spec.serviceName}') || fail "cannot read the StatefulSet $2 in context $(context_of "$1"); see kubectl's error above"
+    found=$(kubectl_at "$1" get statefulset "$2" --ignore-not-found -o 'jsonpath={.metadata.namespace}/{.spec.serviceName}') || fail "cannot read the StatefulSet $2 in context $(context_of "$1"); see kubectl's error above"
     [ -n "$found" ] || fail "there is no StatefulSet $2 in context $(context_of "$1")" 3
     printf %s "$found"
 }
@@ -83,9 +75,9 @@ TEXT
 apply_names() { # SITE NAMESPACE SERVICE SET ADDRESSES
     local site=$1 error
     shift
-    name_objects "$@" | at "$site" apply -f - >/dev/null ||
+    name_objects "$@" | kubectl_in_context "$site" apply -f - >/dev/null ||
         { last_error="cannot publish the DNS names in context $(context_of "$site"); see kubectl's error above. \`kubectl usher names --help\` lists the required permissions"; warn "$last_error"; return 1; }
-    error=$(endpoints_object "$@" | at "$site" apply -f - 2>&1 >/dev/null) ||
+    error=$(endpoints_object "$@" | kubectl_in_context "$site" apply -f - 2>&1 >/dev/null) ||
         warn "the DNS names in context $(context_of "$site") work with CoreDNS, but not with kube-dns, because Endpoints cannot be written: $(tail -n 1 <<<"$error" | plain)"
 }
 
@@ -93,10 +85,10 @@ apply_names() { # SITE NAMESPACE SERVICE SET ADDRESSES
 # Service, because both contexts refer to one cluster; otherwise "foreign".
 service_owner() { # SITE NAMESPACE SERVICE OTHER-SITE OTHER-NAMESPACE
     local found
-    found=$(at "$1" -n "$2" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.labels.etcd-usher\.io/names-of}/{.metadata.uid}') || return
+    found=$(kubectl_in_context "$1" -n "$2" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.labels.etcd-usher\.io/names-of}/{.metadata.uid}') || return
     case $found in
         '' | ?*/*) say ours ;;
-        "/$(at "$4" -n "$5" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.uid}')") say same ;;
+        "/$(kubectl_in_context "$4" -n "$5" get service "$3" --ignore-not-found -o 'jsonpath={.metadata.uid}')") say same ;;
         *) say foreign ;;
     esac
 }
@@ -124,15 +116,15 @@ publish_names() { # SITE ITS-NAMESPACE OTHER SET NAMESPACE/SERVICE ADDRESSES
 }
 
 # Updates both directions, and skips a site whose pod addresses have not changed.
-was_old=none was_new=none
+published_source=none published_target=none
 renew() {
     local found
-    found=$(addresses old "${source_service#*/}" "$from_set") || return 1
-    [ "$found" = "$was_old" ] || publish_names new "${target_service%%/*}" old "$from_set" "$source_service" "$found" || return
-    was_old=$found
-    found=$(addresses new "${target_service#*/}" "$to_set") || return 1
-    [ "$found" = "$was_new" ] || publish_names old "${source_service%%/*}" new "$to_set" "$target_service" "$found" || return
-    was_new=$found
+    found=$(addresses source "${source_service#*/}" "$from_set") || return 1
+    [ "$found" = "$published_source" ] || publish_names target "${target_service%%/*}" source "$from_set" "$source_service" "$found" || return
+    published_source=$found
+    found=$(addresses target "${target_service#*/}" "$to_set") || return 1
+    [ "$found" = "$published_target" ] || publish_names source "${source_service%%/*}" target "$to_set" "$target_service" "$found" || return
+    published_target=$found
 }
 
 # kill -0 also succeeds for a zombie, so the process state is checked too.
@@ -157,14 +149,14 @@ keep_renewing() {
 
 space_of() { # SITE: prints its namespace, even if its StatefulSet was deleted
     local space=$from_space
-    [ "$1" = old ] || space=$to_space
+    [ "$1" = source ] || space=$to_space
     space=${space:-$(kubectl config view --minify --context "$(context_of "$1")" -o 'jsonpath={..namespace}')}
     say "${space:-default}"
 }
 remove_names() { # SITE [SET]: deletes the names published for SET, or for all StatefulSets
     local space
-    for space in $(printf '%s\n' "$(space_of old)" "$(space_of new)" | sort -u); do
-        at "$1" -n "$space" delete endpointslices,services -l "$label${2:+=$2}" --ignore-not-found >/dev/null || return
-        at "$1" -n "$space" delete endpoints -l "$label${2:+=$2}" --ignore-not-found >/dev/null 2>&1 || : # Kubernetes also deletes them with their Service
+    for space in $(printf '%s\n' "$(space_of source)" "$(space_of target)" | sort -u); do
+        kubectl_in_context "$1" -n "$space" delete endpointslices,services -l "$label${2:+=$2}" --ignore-not-found >/dev/null || return
+        kubectl_in_context "$1" -n "$space" delete endpoints -l "$label${2:+=$2}" --ignore-not-found >/dev/null 2>&1 || : # Kubernetes also deletes them with their Service
     done
 }

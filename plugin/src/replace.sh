@@ -52,12 +52,12 @@ ask_to_replace() { # FLAG...
     call_agent replace "$subject" "$@" </dev/null
 }
 
-uid_of() { new get "$1" "$2" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # KIND NAME
+uid_of() { kubectl_target statefulset_field "$1" "$2" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # KIND NAME
 
 # Sets `claims` to lines of "NAME UID", for those that the StatefulSet creates again.
 find_claims() {
     local templates name uid
-    templates=$(get new '{.spec.volumeClaimTemplates[*].metadata.name}') || fail "cannot read the StatefulSet $to_set. $state"
+    templates=$(statefulset_field target '{.spec.volumeClaimTemplates[*].metadata.name}') || fail "cannot read the StatefulSet $to_set. $state"
     for name in $templates; do
         uid=$(uid_of pvc "$name-$subject") || fail "cannot read the PersistentVolumeClaim $name-$subject. $state"
         [ -z "$uid" ] || claims="$claims${claims:+$'\n'}$name-$subject $uid"
@@ -67,8 +67,8 @@ claim_names() { cut -d' ' -f1 <<<"$claims" | paste -sd' ' -; }
 
 # shellcheck disable=SC2046 # one word for each claim
 delete_subject() { # [FLAG]
-    { [ -z "$claims" ] || new delete pvc $(claim_names) --ignore-not-found --wait=false "$@" >/dev/null; } &&
-        new delete pod "$subject" --ignore-not-found --wait=false "$@" >/dev/null
+    { [ -z "$claims" ] || kubectl_target delete pvc $(claim_names) --ignore-not-found --wait=false "$@" >/dev/null; } &&
+        kubectl_target delete pod "$subject" --ignore-not-found --wait=false "$@" >/dev/null
 }
 
 # "deleted" once all old claims are gone, and "missing" if one of them has no successor yet.
@@ -85,14 +85,14 @@ claims_state() {
 # Pod readiness only triggers the check. The member list is the proof.
 has_rejoined() {
     call_agent replace "$subject" --dry-run --timeout=5s </dev/null >/dev/null 2>&1
-    [ -n "$answer" ] || { target_pods=$(pods_of new); enter_for_replace; return 1; }
+    [ -n "$answer" ] || { target_pods=$(pods_of target); enter_for_replace; return 1; }
     [ "$(json_field "$answer" member_state)" = voter ] && [ "$(json_field "$answer" member)" != "$old_member" ]
 }
 
 explain_slow_rejoin() { # STAGE
     case $1 in
         terminating) say "$subject is still terminating. Only if its node is permanently shut down, delete the node: kubectl delete node NODE" ;;
-        pending) say "$subject has not started. Check the pod: $(line_of new describe pod "$subject")"
+        pending) say "$subject has not started. Check the pod: $(printed_kubectl target describe pod "$subject")"
             [ -n "$new_volume" ] || say "If its volume was lost with its node: $(own_command replace "$subject" --new-volume)" ;;
         *) show_log_of "$subject" ;;
     esac
@@ -102,7 +102,7 @@ await_rejoin() { # OLD-POD-UID
     local found stage since=$SECONDS asked=$SECONDS polls_without_claim=0
     state="$subject continues to join without this command. To follow it: $(own_command replace "$subject" --wait)"
     while :; do
-        found=$(new get pod "$subject" --ignore-not-found -o 'jsonpath={.metadata.uid}/{.status.phase}/{.status.conditions[?(@.type=="Ready")].status}' </dev/null) || found=unknown
+        found=$(kubectl_target get pod "$subject" --ignore-not-found -o 'jsonpath={.metadata.uid}/{.status.phase}/{.status.conditions[?(@.type=="Ready")].status}' </dev/null) || found=unknown
         case $found in
             unknown) stage=unknown; progress "waiting for the Kubernetes API" ;;
             "${1:-none}"/*) stage=terminating; progress "waiting for the old pod $subject to terminate" ;;
@@ -113,7 +113,7 @@ await_rejoin() { # OLD-POD-UID
         [ "$stage" != ready ] || [ "$(claims_state)" != deleted ] || ! has_rejoined || return 0
         # Before Kubernetes 1.27, the controller creates a claim only together with a pod.
         if [ "$stage" = pending ] && [ -n "$found" ] && [ "$(claims_state)" = missing ]; then polls_without_claim=$((polls_without_claim + 1)); else polls_without_claim=0; fi
-        [ $((polls_without_claim % 11)) -ne 10 ] || new delete pod "$subject" --ignore-not-found --wait=false >/dev/null
+        [ $((polls_without_claim % 11)) -ne 10 ] || kubectl_target delete pod "$subject" --ignore-not-found --wait=false >/dev/null
         if [ "$stage" != terminating ] && [ $((SECONDS - asked)) -ge 10 ]; then
             ! (read_question) 2>/dev/null || fail "$subject needs your approval to join: $(own_command approve "$subject")" 3
             asked=$SECONDS

@@ -12,10 +12,10 @@ current_s3_credentials() {
     for where in initContainers containers; do
         variables="$variables{range .spec.template.spec.${where}[?(@.name==\"usher\")].env[*]}{.name} {.valueFrom.secretKeyRef.name} {.valueFrom.secretKeyRef.key}{\"\\n\"}{end}"
     done
-    variables=$(get new "$variables") || return 1
+    variables=$(statefulset_field target "$variables") || return 1
     while read -r name secret key; do
         case $name/$key in AWS_*/?*) ;; *) continue ;; esac
-        value=$(new get secret "$secret" -o "go-template={{with .data}}{{with index . \"$key\"}}{{base64decode .}}{{end}}{{end}}" 2>/dev/null </dev/null) || return 1
+        value=$(kubectl_target get secret "$secret" -o "go-template={{with .data}}{{with index . \"$key\"}}{{base64decode .}}{{end}}{{end}}" 2>/dev/null </dev/null) || return 1
         say "$name = $value"
     done <<<"$variables"
 }
@@ -25,7 +25,7 @@ is_gone() { case ,$gone, in *,"$1",*) return 0 ;; esac; return 1; } # POD
 # A pod that was declared lost may still answer, but is not used.
 usable_pods() {
     local name names
-    names=$(pods_of new) || return
+    names=$(pods_of target) || return
     for name in $names; do is_gone "$name" || say "$name"; done
 }
 
@@ -44,7 +44,7 @@ await_restore_pod() {
     progress "waiting for a pod of $to_set to run"
     until find_restore_pod; do
         [ "$SECONDS" -lt "$end" ] || fail "no pod of $to_set has responded for 10 minutes. $state" 4
-        still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(line_of new get pods -o wide)
+        still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(printed_kubectl target get pods -o wide)
   A pod whose volume was lost with its node stays Pending until its PersistentVolumeClaim and the pod are deleted." && since=$((SECONDS + 100))
         sleep 1
     done
@@ -80,7 +80,7 @@ call_restore() { # FLAGS...; standard input is passed on
     last_printed=$answer_text
     [ -n "$answer" ]
 }
-exec_restore() { new exec -i "$pod" -c "$container" -- etcd-usher restore --output=json ${gone:+--gone="$gone"} "$@"; }
+exec_restore() { kubectl_target exec -i "$pod" -c "$container" -- etcd-usher restore --output=json ${gone:+--gone="$gone"} "$@"; }
 
 # The pods may hold older credentials than their Secret.
 ask_with_source() { # FLAGS...
@@ -147,7 +147,7 @@ confirm_restore() { confirm "Restore $to_set in $(namespace_text) now?"; }
 show_log_of() { # POD
     [ -n "$1" ] || return 0
     say "  still waiting. The last log lines of $1:"
-    { within_seconds 5 new logs "$1" -c usher --tail=1; within_seconds 5 new logs "$1" -c etcd --tail=1; } 2>&1 | plain | cut -c -1000 | sed 's/^/    /'
+    { within_seconds 5 kubectl_target logs "$1" -c usher --tail=1; within_seconds 5 kubectl_target logs "$1" -c etcd --tail=1; } 2>&1 | plain | cut -c -1000 | sed 's/^/    /'
 }
 
 # If the agent's last line is about the clients, it tells the user what is left to do, so nothing follows it.
@@ -189,12 +189,12 @@ follow() {
 # Only pods can read and write the volumes.
 wake() {
     local counts full_size
-    counts=$(replica_counts new) || exit
+    counts=$(replica_counts target) || exit
     full_size=$(cut -d: -f2 <<<"$counts")
     [ "${counts%%:*}" -eq 0 ] || return 0
     { [ "$full_size" -gt 0 ] && [ -z "$dry" ]; } ||
-        fail "$to_set has no pods, and the $command needs them to access the volumes. Scale it up first: $(line_of new scale statefulset "$to_set" --replicas=N)" 3
-    run_kubectl new scale statefulset "$to_set" --replicas="$full_size" || fail "cannot scale $to_set; see kubectl's error above"
+        fail "$to_set has no pods, and the $command needs them to access the volumes. Scale it up first: $(printed_kubectl target scale statefulset "$to_set" --replicas=N)" 3
+    print_and_run_kubectl target scale statefulset "$to_set" --replicas="$full_size" || fail "cannot scale $to_set; see kubectl's error above"
     state="$to_set was scaled up to $full_size; nothing else was changed."
 }
 
@@ -222,11 +222,11 @@ set_restore_result() {
     [ -z "$answer" ] || result="{\"ok\":$ok,\"error\":$(json_string "$last_error"),${answer#\{}"
 }
 
-has_migrated_away() { [ "$(new get configmap "$(record_name)" -o 'jsonpath={.data.moved-away}' 2>/dev/null)" = true ]; }
+has_migrated_away() { [ "$(kubectl_target get configmap "$(record_name)" -o 'jsonpath={.data.moved-away}' 2>/dev/null)" = true ]; }
 
 # Without pods, only the templates show which StatefulSets run the agent.
 usher_sets() {
-    new get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name} {.spec.template.spec.initContainers[*].name} {.spec.template.spec.containers[*].name} {"\n"}{end}' 2>/dev/null |
+    kubectl_target get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name} {.spec.template.spec.initContainers[*].name} {.spec.template.spec.containers[*].name} {"\n"}{end}' 2>/dev/null |
         awk '/ usher / { print $1 }'
 }
 
@@ -234,7 +234,7 @@ usher_sets() {
 # passed over only if its members have migrated away.
 choose_set() {
     local default others
-    default=$(get new '{.spec.replicas} {.spec.template.spec.initContainers[*].name} {.spec.template.spec.containers[*].name}') ||
+    default=$(statefulset_field target '{.spec.replicas} {.spec.template.spec.initContainers[*].name} {.spec.template.spec.containers[*].name}') ||
         fail "cannot read the StatefulSet $to_set in $(namespace_text). $state"
     case "$default " in
         0' '*' usher '* | '0 usher '*) has_migrated_away || return 0 ;;
@@ -250,7 +250,7 @@ choose_set() {
 
 require_set() {
     local found
-    found=$(get new '{.spec.replicas}') || fail "cannot read the StatefulSet $to_set in $(namespace_text). $state"
+    found=$(statefulset_field target '{.spec.replicas}') || fail "cannot read the StatefulSet $to_set in $(namespace_text). $state"
     [ -n "$found" ] || fail "there is no StatefulSet $to_set in $(namespace_text). Select it with --set and -n. $state" 3
 }
 
@@ -262,7 +262,7 @@ names_old_agent() {
     progress "asking $name which commands it supports"
     enter "$name" && is_first_release && was_referred=yes && return
     fail "etcd-usher in $reporter gets no usable response from the agent of $name, so that member cannot be stopped for the $command. Nothing was changed.
-  Check the container \"usher\" and port 2383 of that pod, and run the command again: $(line_of new describe pod "$name")" 3
+  Check the container \"usher\" and port 2383 of that pod, and run the command again: $(printed_kubectl target describe pod "$name")" 3
 }
 
 restore_command() {
@@ -276,7 +276,7 @@ restore_command() {
     progress "looking for a pod of $to_set"
     make_scratch
     if ! find_restore_pod; then
-        [[ -z $gone || -z $(pods_of new) || -n $(usable_pods) ]] ||
+        [[ -z $gone || -z $(pods_of target) || -n $(usable_pods) ]] ||
             fail "--gone excludes all pods of $to_set, but the $command needs one. Start a pod, with a new volume if its own is lost, and remove it from --gone. $state" 3
         [ -z "$what" ] || check_in_helper_pod
         wake

@@ -35,13 +35,13 @@ status_flag() { # FLAG VALUE
 
 # Lines of "STATEFULSET/POD/PHASE/READY/ CONTAINER... ".
 status_pods() {
-    new get pods --request-timeout=10s -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.status.phase}/{.status.conditions[?(@.type=="Ready")].status}/ {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}'
+    kubectl_target get pods --request-timeout=10s -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.status.phase}/{.status.conditions[?(@.type=="Ready")].status}/ {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}'
 }
 
 # A candidate is NUMBER/POD, where NUMBER is the position of its context in `context_list`.
 run_in_candidate() { # CANDIDATE WORD...
     local to=${context_list[${1%/*}]}
-    new exec "${1#*/}" -c usher -- etcd-usher "${@:2}"
+    kubectl_target exec "${1#*/}" -c usher -- etcd-usher "${@:2}"
 }
 
 responds() { run_in_candidate "$1" version >/dev/null && say "$1"; }
@@ -60,7 +60,7 @@ watch_in_any() { # CANDIDATE...
     [ ! -t 0 ] || [ ! -t 1 ] || terminal=-it
     # With -o json, file descriptor 8 is the standard output, and the stream is the whole result.
     [ "$output" != json ] || { exec 1>&8; terminal='' exit_handlers=remove_scratch; }
-    new exec $terminal "${found#*/}" -c usher -- etcd-usher status --output="${output:-table}" --watch
+    kubectl_target exec $terminal "${found#*/}" -c usher -- etcd-usher status --output="${output:-table}" --watch
     exit
 }
 
@@ -96,7 +96,7 @@ status_command() {
         to=${context_list[i]}
         { status_pods >"$scratch/$i" 2>"$scratch/$i.error" || rm -f "$scratch/$i"; } &
         pids="$pids $!"
-        unmaintained_names new >"$scratch/$i.warning" &
+        unmaintained_names target >"$scratch/$i.warning" &
         pids="$pids $!"
     done
     wait $pids

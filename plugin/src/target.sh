@@ -30,7 +30,7 @@ own_set_command() { say "$(own_command "$@") --set $to_set"; }
 # Lines of "STATEFULSET POD READY" for the pods that have the container "usher" and are not terminating; the ready ones come first.
 usher_pods() {
     local found
-    found=$(new get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.metadata.deletionTimestamp}/{.status.conditions[?(@.type=="Ready")].status}/ {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}') || return
+    found=$(kubectl_target get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name}/{.metadata.name}/{.metadata.deletionTimestamp}/{.status.conditions[?(@.type=="Ready")].status}/ {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}') || return
     awk -F/ '$3 == "" && $5 ~ / usher / && index($2, $1 "-") == 1 { print $1, $2, ($4 == "True" ? "ready" : "unready") }' <<<"$found" | sort -k3,3 -k2,2
 }
 
@@ -66,8 +66,8 @@ enter_any() { # POD...
     progress "connecting to a pod of $to_set"
     enter "$@" && return
     # The attempts above hid their errors. This one shows kubectl's error, such as a missing permission for pods/exec.
-    within_seconds 5 new exec "$1" -c usher -- etcd-usher version >/dev/null
-    fail "cannot run etcd-usher in any pod of $to_set. Check the pods: $(line_of new get pods -o wide)"
+    within_seconds 5 kubectl_target exec "$1" -c usher -- etcd-usher version >/dev/null
+    fail "cannot run etcd-usher in any pod of $to_set. Check the pods: $(printed_kubectl target get pods -o wide)"
 }
 
 # shellcheck disable=SC2086 # one word for each pod
@@ -77,7 +77,7 @@ enter_target() { find_target; enter_any $target_pods; }
 # incomplete, and `agent_exit`. Standard input is passed on. True only if the result, which is the last line, says "ok".
 call_agent() { # COMMAND [FLAGS...]
     make_scratch
-    new exec -i "$pod" -c "$container" -- etcd-usher "$1" --output=json "${@:2}" 2>&1 >"$scratch/answer" | agent_text
+    kubectl_target exec -i "$pod" -c "$container" -- etcd-usher "$1" --output=json "${@:2}" 2>&1 >"$scratch/answer" | agent_text
     agent_exit=${PIPESTATUS[0]} answer=$(tail -n 1 "$scratch/answer")
     is_json "$answer" || answer=''
     [ "$(json_field "$answer" ok)" = true ]

@@ -49,7 +49,7 @@ quoted() { local quote=\'; printf "'%s'" "${1//$quote/$quote$quote}"; }
 image_values() {
     local version repository=${image%@*} tag=''
     case ${repository##*/} in *:*) tag=${repository##*:} repository=${repository%:*} ;; esac
-    version=$(old exec "$first" -c "$container" -- etcd --version 2>/dev/null </dev/null | sed -n 's/^etcd Version: *\([0-9][0-9.]*\).*/\1/p')
+    version=$(kubectl_source exec "$first" -c "$container" -- etcd --version 2>/dev/null </dev/null | sed -n 's/^etcd Version: *\([0-9][0-9.]*\).*/\1/p')
     [ -n "$version" ] || version=$(sed -n 's/^v\{0,1\}\([0-9][0-9]*\.[0-9][0-9]*\.[0-9][0-9]*\).*/\1/p' <<<"$tag")
     case $repository in
         gcr.io/etcd-development/etcd | quay.io/coreos/etcd) ;;
@@ -104,7 +104,7 @@ flag_values() {
 volume_values() {
     local now=''
     [ -n "$claim" ] || { say "# The source has no persistent volumes. Each member of the target gets one."; return; }
-    now=$(old get pvc "$claim-$first" -o 'jsonpath={.spec.resources.requests.storage}' 2>/dev/null) # it may have been enlarged since
+    now=$(kubectl_source get pvc "$claim-$first" -o 'jsonpath={.spec.resources.requests.storage}' 2>/dev/null) # it may have been enlarged since
     [ -z "$class" ] || say "# The target uses the default StorageClass; the source uses $class."
     say "persistence: {size: ${now:-$size}}"
 }
@@ -149,7 +149,7 @@ backups() {
 old_name() { # keeps the name of the source's client Service, unless both sites share a namespace
     local port
     [ "$set" != "$service" ] || return 0
-    port=$(old get service "$set" --ignore-not-found -o 'jsonpath={.spec.ports[0].port}' 2>/dev/null)
+    port=$(kubectl_source get service "$set" --ignore-not-found -o 'jsonpath={.spec.ports[0].port}' 2>/dev/null)
     [ -n "$port" ] || return 0
     [ "$to/${to_space:-$space}" != "$from/$space" ] || { say "# The target's Service is $new. The Service $set belongs to the source."; return; }
     say "# The target's Service is $new. This second Service lets clients keep using the name $set."

@@ -23,7 +23,7 @@ open_source_command() { # POD-SELECTOR PORTS
     for port in $2; do ports="$ports${ports:+,}{\"port\":$port}"; done
     policy=$(printf '{"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":"%s"},"spec":{"podSelector":%s,"ingress":[{"from":[%s],"ports":[%s]}]}}' \
         "$set-migration" "$1" "$(other_site_peers "${to_space:-$space}")" "$ports")
-    say "echo $(shell_words "$policy") | $(source_kubectl) apply -f -"
+    say "echo $(shell_words "$policy") | $(printed_source_kubectl) apply -f -"
 }
 
 policy_rule() { sed -n "$1s/.*|from=//p" <<<"$rules"; } # LINE
@@ -31,7 +31,7 @@ policy_rule() { sed -n "$1s/.*|from=//p" <<<"$rules"; } # LINE
 # The rules of charts/etcd are, in this order: its own pods, clientFrom, peerFrom if that is set, and metricsFrom.
 network_policy() {
     local found selector rules count peers='' other
-    found=$(old get networkpolicy "$set" --ignore-not-found -o 'jsonpath={.spec.podSelector}{"\n"}{range .spec.ingress[*]}{.ports[*].port}|from={.from}{"\n"}{end}' 2>/dev/null) ||
+    found=$(kubectl_source get networkpolicy "$set" --ignore-not-found -o 'jsonpath={.spec.podSelector}{"\n"}{range .spec.ingress[*]}{.ports[*].port}|from={.from}{"\n"}{end}' 2>/dev/null) ||
         { lacks "networkPolicy: cannot read the source's NetworkPolicies. If it has one, allow the target's pods on the client, peer and agent ports"; return; }
     [ -n "$found" ] || return 0
     selector=$(sed -n 1p <<<"$found") rules=$(sed 1d <<<"$found")
@@ -44,7 +44,7 @@ network_policy() {
     other=$(other_site_peers "$space")
     if [ -n "$other" ]; then
         to_run "before you migrate, let the target's pods through the source's NetworkPolicy" "$(open_source_command "$selector" "$(sed -n '1s/|.*//p' <<<"$rules")")"
-        say "# After the migration, remove the source from peerFrom, and run: $(source_kubectl) delete networkpolicy $set-migration"
+        say "# After the migration, remove the source from peerFrom, and run: $(printed_source_kubectl) delete networkpolicy $set-migration"
     else
         lacks "networkPolicy: the source and the target must admit each other's pods. Run this again with --peer-cidrs, or with --to $from within one Kubernetes cluster"
     fi

@@ -3,21 +3,21 @@ generated='' # the arguments of `etcd-usher secrets` in the source's CronJob, if
 
 read_generated_secrets() {
     [ -n "$is_chart" ] || return 0
-    generated=$(old get cronjob "$set-secrets" --ignore-not-found \
+    generated=$(kubectl_source get cronjob "$set-secrets" --ignore-not-found \
         -o 'jsonpath={range .spec.jobTemplate.spec.template.spec.containers[0].args[*]}{@}{"\n"}{end}' 2>/dev/null) ||
         lacks "tls.generate: cannot read the CronJob $set-secrets, so it is unknown whether the source's certificates are generated. Run this again with permission to get cronjobs"
 }
 generated_setting() { sed -n "s/^--$1=//p" <<<"$generated"; }
 
 # Prints the start of a kubectl command line. `--to` is optional, so the target's context may be a placeholder.
-source_kubectl() { printf 'kubectl%s %s' "$(printed_kubectl_flags)" "$(shell_words --context "$from" -n "$space")"; }
-target_kubectl() { printf 'kubectl%s %s' "$(printed_kubectl_flags)" "$(shell_words --context "${to:-TARGET_CONTEXT}" -n "${to_space:-$space}")"; }
+printed_source_kubectl() { printf 'kubectl%s %s' "$(printed_kubectl_flags)" "$(shell_words --context "$from" -n "$space")"; }
+printed_target_kubectl() { printf 'kubectl%s %s' "$(printed_kubectl_flags)" "$(shell_words --context "${to:-TARGET_CONTEXT}" -n "${to_space:-$space}")"; }
 
 # `create`, because `apply` would overwrite an existing Secret, and repeat the data in an annotation.
 copy_secret_command() { # SOURCE-NAME TARGET-NAME
     local end='{"\n"}' template
     template="jsonpath=apiVersion: v1${end}kind: Secret${end}metadata:$end  name: $2${end}type: {.type}${end}data: {.data}"
-    say "$(source_kubectl) $(shell_words get secret "$1" -o "$template") | $(target_kubectl) create -f -"
+    say "$(printed_source_kubectl) $(shell_words get secret "$1" -o "$template") | $(printed_target_kubectl) create -f -"
 }
 
 tls_values() { # client|peer PREFIX server|peer
@@ -85,7 +85,7 @@ password() {
     [ -n "$file" ] || IFS='|' read -r _ user file <<<"$(value_part usher)"
     [ -n "$secret" ] || [ -z "$file" ] || { secret=$(secret_of "$file"); key=${file##*/}; }
     if [ -z "$secret" ]; then
-        [ -n "$file" ] || old exec "$first" -c "$container" -- etcdctl auth status 2>&1 </dev/null | grep -q 'Status: true' || return 0
+        [ -n "$file" ] || kubectl_source exec "$first" -c "$container" -- etcdctl auth status 2>&1 </dev/null | grep -q 'Status: true' || return 0
         lacks "auth: etcd requires a password, but the source's pods mount no Secret with it. Create one, and set auth.enabled, auth.user and auth.existingSecret"
         return
     fi

@@ -17,7 +17,7 @@ container_of() { # picks etcd's container from the containers of a StatefulSet
 }
 
 find_source_set() {
-    sets=$(old get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name}{range .spec.template.spec.containers[*]} {.name}={.image}{end}{"\n"}{end}' 2>&1) ||
+    sets=$(kubectl_source get statefulsets -o 'jsonpath={range .items[*]}{.metadata.name}{range .spec.template.spec.containers[*]} {.name}={.image}{end}{"\n"}{end}' 2>&1) ||
         fail "cannot list the StatefulSets in context $from: ${sets##*$'\n'}" 3
     where="namespace ${from_space:-$(kubectl config view -o "jsonpath={.contexts[?(@.name==\"$from\")].context.namespace}")}"
     [ "$where" != "namespace " ] || where="namespace default"
@@ -41,7 +41,7 @@ find_source_set() {
 # Reads everything needed from the source in one request, as named sections that are each followed by their lines.
 template() { while read -r name path; do printf '{"\\n@%s\\n"}%s' "$name" "$path"; done; }
 read_all() {
-    old get statefulset "$set" -o "jsonpath=$(paths | template)"
+    kubectl_source get statefulset "$set" -o "jsonpath=$(paths | template)"
 }
 paths() {
     local own=".spec.template.spec.containers[?(@.name==\"$container\")]"
@@ -68,7 +68,7 @@ config_map_variables() { # SITE CONFIGMAP...
     shift
     for map in "$@"; do
         # shellcheck disable=SC2016 # variables of the template
-        "$site" get configmap "$map" -o 'go-template={{range $name, $value := .data}}{{$name}}={{$value}}{{"\n"}}{{end}}' 2>/dev/null
+        kubectl_at "$site" get configmap "$map" -o 'go-template={{range $name, $value := .data}}{{$name}}={{$value}}{{"\n"}}{{end}}' 2>/dev/null
     done
 }
 as_flags() { sed -n 's/^ETCD_\([A-Z0-9_]*=\)/\1/p' | awk -F= '{ name = tolower($1); gsub(/_/, "-", name); print name substr($0, length($1) + 1) }'; }
@@ -101,7 +101,7 @@ read_source_set() {
     # One FLAG=VALUE per line; the last occurrence wins.
     settings=$(
         # shellcheck disable=SC2046 # one word for each ConfigMap
-        config_map_variables old $(value_part maps) | as_flags
+        config_map_variables source $(value_part maps) | as_flags
         value_part env | as_flags
         value_part words | from_words
     )

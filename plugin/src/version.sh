@@ -23,7 +23,7 @@ version_flag() { if [ "$1" = --client ]; then client_only=yes; else target_flag 
 version_of_pod() { # POD
     local container line
     for container in usher usher-init; do
-        line=$(within_seconds 10 new exec "$1" -c "$container" -- etcd-usher version 2>/dev/null | plain)
+        line=$(within_seconds 10 kubectl_target exec "$1" -c "$container" -- etcd-usher version 2>/dev/null | plain)
         [ -z "$line" ] || { say "${line##* }"; return; }
     done
 }
