@@ -26,19 +26,22 @@ usher() { kubectl_target exec "$pod" -c "$container" -- etcd-usher "$@"; }
 # Runs an agent command, shows its progress, and succeeds if its JSON result reports success. The first release prints
 # no JSON result, so its text must match PHRASE, an extended regular expression.
 confirmed() { # PHRASE COMMAND [FLAGS...]
-    local phrase=$1 line status=1
+    local phrase=$1 answer text
     shift
+    make_scratch
+    usher "$@" --output=json 2>&1 >"$scratch/answer" | plain | indent_unless_flag_rejected
+    [ "${PIPESTATUS[2]}" -ne 0 ] || { read_answer; return; }
+    text=$(usher_indented "$@")
+    say "$text"
+    grep -qE "$phrase" <<<"$text"
+}
+
+indent_unless_flag_rejected() {
+    local line
     while IFS= read -r line; do
-        case $line in
-            '{"ok":true,'*'}') status=0 ;;
-            '{"ok":'*) ;;
-            *) if [ "$status" = old ] || rejects_output_flag "$line"; then status=old; else say "    $line"; fi ;;
-        esac
-    done < <(usher "$@" --output=json 2>&1 | plain)
-    [ "$status" = old ] || return "$status"
-    line=$(usher_indented "$@")
-    say "$line"
-    grep -qE "$phrase" <<<"$line"
+        ! rejects_output_flag "$line" || { cat >/dev/null; return 1; }
+        say "    $line"
+    done
 }
 
 # Runs a command of the agent, and indents its text below the step that it belongs to.

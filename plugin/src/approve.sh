@@ -26,9 +26,11 @@ approve_flag() { target_flag "$@"; }
 
 # An init container exits when it refuses, so the question is in the log of its last run.
 question_of_exited_init() {
-    local log
+    local log line
     log=$(kubectl_target logs "$subject" -c usher-init --tail=10 2>/dev/null) || return 1
-    question=$(grep '^{.*"permit":"' <<<"$log" | tail -n 1)
+    while IFS= read -r line; do
+        [ -z "$(json_field "$line" permit)" ] || question=$line
+    done <<<"$log"
     [ -n "$question" ] || question=$(question_in_prose "$(tail -n 1 <<<"$log")")
 }
 
@@ -41,8 +43,8 @@ read_question() {
         init_has_exited=yes
         question_of_exited_init
     fi
-    is_json "$question" || return 2
-    permit=$(json_field "$question" permit) config_map=$(json_field "$question" config_map)
+    permit=$(json_field "$question" permit) || return 2
+    config_map=$(json_field "$question" config_map)
     [ -n "$permit" ]
 }
 

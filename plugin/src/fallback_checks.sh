@@ -56,24 +56,32 @@ refuse_repetition() { # CLUSTER-ID
         refuse_old_method "$to_set was already restored from $what. To discard the writes since then and restore it a second time, add --again"
 }
 
-# Reads a flattened /status. Prints "quorum" if a linearizable read succeeds, and the ID of each member whose etcd runs.
+# Reads the agent's status. Prints "quorum" if a linearizable read succeeds, and the ID of each member whose etcd runs.
 signs_of_life() {
-    awk -F'\t' '
-        { value[$1] = $2; parent = $1; sub(/\.[a-z_]*$/, "", parent) }
-        $1 ~ /^ready_checks\.[0-9]+\.name$/ && $2 == "quorum-read" { check = parent }
-        $1 ~ /^cluster\.members\.[0-9]+\.(is_healthy|has_no_quorum)$/ && $2 == "true" { runs[parent] = 1 }
-        END { if (value[check ".ok"] == "true") print "quorum"; for (member in runs) print value[member ".id"] }'
+    query_json object '
+        if (!("ready_checks.#" in json)) exit 1
+        for (n = 0; n < json["ready_checks.#"] + 0; n++)
+            if (json["ready_checks." n ".name"] == "quorum-read" && json["ready_checks." n ".ok"] == "true") print "quorum"
+        for (n = 0; n < json["cluster.members.#"] + 0; n++) {
+            at = "cluster.members." n "."
+            if (json[at "is_healthy"] != "true" && json[at "has_no_quorum"] != "true") continue
+            if (json[at "id"] == "") exit 1
+            print json[at "id"]
+        }'
 }
 
 # Asks every pod, and sets `situation`. Leaves `old_pod` selected.
 check_old_cluster() {
-    local name names sign signs='' recorded found=outage
+    local name names status sign signs='' recorded found=outage
     progress "checking the members of $to_set"
     names=$(usable_pods) || fail "cannot list the pods in $(namespace_text). $state"
     for name in $names; do
         enter "$name" || refuse_old_method "$name does not respond, and may hold newer data or keep running. Start it. To continue without that pod and its data, add --gone=${gone:+$gone,}$name"
         [ -n "$was_referred" ] || is_first_release || refuse_old_method "$name may run a newer etcd-usher, which has not checked this $command. Run the command again"
-        signs="$signs $(within_seconds 20 usher status --output=json 2>/dev/null | flatten_json | signs_of_life)"
+        # An init container has no status, and its etcd does not run. The agent's exit code only repeats what the status says.
+        status=$(within_seconds 20 usher status --output=json 2>/dev/null)
+        signs="$signs $(signs_of_life <<<"$status")" || [ "$container" = usher-init ] ||
+            refuse_old_method "the status of $name cannot be read, so it is unknown which members still run. Run the command again. To continue without that pod and its data, add --gone=${gone:+$gone,}$name"
     done
     recorded=$(kubectl_target get configmap "$record" -o 'jsonpath={.data}') || fail "cannot read the set record $record; see kubectl's error above"
     for sign in $signs; do

@@ -5,11 +5,12 @@ field() { [ -z "$2" ] || printf ',"%s":%s' "$1" "$2"; }
 
 # Adds the mounts of etcd's Secrets, so that preflight can check the peer certificate. The agent's own container never has that key.
 with_etcd_secrets() { # MOUNTS, as a JSON array
-    local mounts=$1 secrets volume path mount
+    local mounts=$1 secrets volume path mount taken
+    taken=$(query_json array 'for (n = 0; n < json["#"] + 0; n++) printf " %s ", json[n ".mountPath"]' <<<"$mounts")
     {
         read -r secrets
         while read -r volume path mount; do
-            [[ -z $volume || " $secrets " != *" $volume "* || $mounts == *"\"mountPath\":\"$path\""* ]] || mounts="${mounts%]},$mount]"
+            [[ -z $volume || " $secrets " != *" $volume "* || $taken == *" $path "* ]] || mounts="${mounts%]},$mount]"
         done
     } <<<"$(statefulset_field target '{.spec.template.spec.volumes[?(@.secret)].name}{"\n"}{range .spec.template.spec.containers[?(@.name=="etcd")].volumeMounts[*]}{.name} {.mountPath} {@}{"\n"}{end}')"
     printf %s "$mounts"
@@ -25,9 +26,18 @@ helper_parts() {
     for name in image env volumeMounts securityContext resources; do
         paths="${paths}usher.$name {$pod.initContainers$usher.$name}{$pod.containers$usher.$name}$end"
     done
-    statefulset_field target "$paths"
+    name='env[?(@.name=="POD_NAME")]'
+    statefulset_field target "${paths}usher.podName {$pod.initContainers$usher.$name}{$pod.containers$usher.$name}$end"
 }
 helper_part() { sed -n "s/^$1 //p" <<<"$parts"; }
+
+# The agent's variables. POD_NAME keeps its position, because later ones refer to it.
+helper_variables() {
+    local variables pod_name
+    variables=$(helper_part usher.env) pod_name=$(helper_part usher.podName)
+    json_field "$pod_name" valueFrom.fieldRef.fieldPath >/dev/null || { say "$variables"; return; }
+    printf '%s{"name":"POD_NAME","value":"%s-0"}%s' "${variables%%"$pod_name"*}" "$to_set" "${variables#*"$pod_name"}"
+}
 
 # The pod takes the place of the first member: it has the same DNS name in the headless Service, and the same settings.
 helper_pod_manifest() {
@@ -47,7 +57,7 @@ helper_pod_manifest() {
     for name in serviceAccountName dnsPolicy; do field $name "$(helper_part $name | sed 's/..*/"&"/')"; done
     for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(helper_part $name)"; done
     printf ',"volumes":[%s],"containers":[{"name":"usher","image":"%s","command":["etcd-usher","errand"]' "$volumes" "$(helper_part usher.image)"
-    field env "$(helper_part usher.env | sed 's/{"name":"POD_NAME","valueFrom":{"fieldRef":{[^}]*}}}/{"name":"POD_NAME","value":"'"$to_set"'-0"}/')"
+    field env "$(helper_variables)"
     field volumeMounts "$mounts"
     for name in securityContext resources; do field $name "$(helper_part "usher.$name")"; done
     printf '}]}}'

@@ -108,7 +108,7 @@ call_history() { # FLAGS...
 
 # The agent prints a line of JSON for each item before its result. With -o json they become an array in that result.
 set_history_result() { # NAME of the array
-    [ "$output" != json ] || result="${answer%\}},\"$1\":[$(sed '$d' "$scratch/answer" | paste -sd, -)]}"
+    [ "$output" != json ] || result="${answer%\}},\"$1\":[$(paste -sd, - <"$scratch/items")]}"
 }
 
 changes_command() {
@@ -123,24 +123,14 @@ changes_command() {
 
 # The agent's own table would not show whether `kubectl exec` has lost its end. The agent has quoted each key for a shell.
 print_changes() {
-    sed '$d' "$scratch/answer" | LC_ALL=C awk '
-        function field(name) { return match($0, "\"" name "\":\"?[A-Za-z0-9:.-]+") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : "" }
-        function unquoted(text) { sub(/^"/, "", text); return text == "null" ? "-" : text }
-        function unescaped(text, done, at) {
-            for (; (at = index(text, "\\")) > 0; text = substr(text, at + 2)) done = done substr(text, 1, at - 1) substr(text, at + 1, 1)
-            return done text
-        }
-        {
-            gsub(/[\001-\037\177]/, "")
-            key = $0; sub(/","(key|prefix)_base64":"[^"]*"}$/, "", key)
-            match(key, /,"(key|prefix)":"/); is_prefix = RLENGTH > 8
-            $0 = substr(key, 1, RSTART); key = unescaped(substr(key, RSTART + RLENGTH))
-            if (is_prefix) key = (length(key) == 3 && key ~ /^\$/ ? "" : key) "*"
-            type = unquoted(field("type"))
-            if (NR == 1) printf "%12s  %-24s  %s\n", "REVISION", "TIME", (type != "" ? "TYPE    KEY" : "    PUTS   DELETES  KEYS")
-            counts = type != "" ? sprintf("%-6s", type) : sprintf("%8s  %8s", field("puts"), field("deletes"))
-            printf "%12s  %-24s  %s  %s\n", field("revision"), unquoted(field("time")), counts, key
-        }'
+    query_json sequence '
+        for (n = 0; n < json["#"] + 0; n++) {
+            type = json[n ".type"]; time = json[n ".time"]; prefix = json[n ".prefix"]
+            key = (n ".key") in json ? json[n ".key"] : (prefix == "$\047\047" ? "" : prefix) "*"
+            if (n == 0) printf "%12s  %-24s  %s\n", "REVISION", "TIME", (type != "" ? "TYPE    KEY" : "    PUTS   DELETES  KEYS")
+            counts = type != "" ? sprintf("%-6s", type) : sprintf("%8s  %8s", json[n ".puts"], json[n ".deletes"])
+            printf "%12s  %-24s  %s  %s\n", json[n ".revision"], (time == "" ? "-" : time), counts, key
+        }' <"$scratch/items"
 }
 
 print_changes_summary() {
@@ -159,11 +149,13 @@ undelete_command() {
     if [ -z "$yes" ] || [ -n "$dry" ]; then
         progress "comparing the keys in $pod"
         call_history --dry-run || agent_failed "$state"
-        [[ $output == json || $(wc -l <"$scratch/answer") -le 11 ]] || say "Only the first keys of each kind are shown: --dry-run -o json lists all."
+        [[ $output == json || $(wc -l <"$scratch/items") -le 10 ]] || say "Only the first keys of each kind are shown: --dry-run -o json lists all."
         [[ -z $dry && $(json_field "$answer" reason) != undelete-nothing ]] || { set_history_result keys; return; }
-        confirm "Write these keys to $to_set in $(namespace_text)?"
         # The newest change in a backup location moves on while the user reads the plan.
-        [ -n "$moment" ] || ! is_location "$history_source" || moment=--to-revision=$(json_field "$answer" revision)
+        if [ -z "$moment" ] && is_location "$history_source"; then
+            moment=--to-revision=$(answer_word revision) || fail_for_missing_field revision
+        fi
+        confirm "Write these keys to $to_set in $(namespace_text)?"
     fi
     state="Some keys may have been written, and the command may still be running in $pod. To finish it: $(same_command)"
     progress "writing the keys from $pod"

@@ -10,26 +10,18 @@ ready_pods() { # SITE: prints NAME/ADDRESS
 # shellcheck disable=SC2046 # one word for each pod
 choose_pod() { enter $(ready_pods target | cut -d/ -f1) || find_pod; }
 
-# Converts the agent's JSON to the format of `answer`. Fails if there is no step or a line is incomplete: `kubectl exec` can lose output.
+# Converts the agent's JSON to the format of `answer`. Fails if there is no step or one is incomplete: `kubectl exec` can lose output.
 steps_from_json() {
-    awk '
-        function field(name, pattern, text) {
-            if (!match($0, "\"" name "\":" pattern)) return ""
-            text = substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3)
-            gsub(/^"|"$/, "", text)
-            return text
+    query_json sequence '
+        if (json["#"] == "0") exit 1
+        for (n = 0; n < json["#"] + 0; n++) {
+            step = json[n ".step"] " " json[n ".number"] " " (json[n ".member"] == "" ? "-" : json[n ".member"]) " " json[n ".reason"]
+            if (step !~ /^[a-z-]+ [0-9]+ (-|[0-9a-f]+) [a-z0-9-]+$/) exit 1
+            is_null = (n ".voters") in json && json[n ".voters"] == ""
+            quorum = json[n ".healthy_voters"] "/" json[n ".voters"] "/" json[n ".fault_tolerance"]
+            steps = steps step " " (quorum ~ /^[0-9]+\/[0-9]+\/[0-9]+$/ ? quorum : is_null ? "none" : "unknown") " " json[n ".message"] "\n"
         }
-        !/^[{]"step":/ { next }
-        {
-            step = field("step", "\"[a-z-]+\""); number = field("number", "[0-9]+"); reason = field("reason", "\"[a-z0-9-]+\"")
-            member = field("member", "\"[0-9a-f]+\""); voters = field("voters", "[0-9]+"); text = field("message", "\"([^\"\\\\]|\\\\.)*\"")
-            if (!/[}]$/ || step == "" || number == "" || reason == "") { count = 0; exit }
-            gsub(/\\"/, "\"", text)
-            quorum = voters == "" ? "none" : field("healthy_voters", "[0-9]+") "/" voters "/" field("fault_tolerance", "[0-9]+")
-            print step, number, (member == "" ? "-" : member), reason, quorum, text
-            count++
-        }
-        END { exit count == 0 }'
+        printf "%s", steps'
 }
 
 # In `answer`, the "old side" is the StatefulSet of --from, even on a rollback. The agent keeps these words for the first plugin.
@@ -37,12 +29,14 @@ with_role_names() { sed 's/old side/source/g; s/new side/target/g'; }
 
 ask_pod() { # WORD...
     local output
-    output=$(within_seconds 30 usher move "$@" --output=json 2>&1)
+    make_scratch
+    output=$(within_seconds 30 usher move "$@" --output=json 2>"$scratch/stderr")
     case $? in
         0) answer=$(steps_from_json <<<"$output") ;;
-        2) answer=$(steps_from_released_pod "$@") || { answer=$output; return 1; } ;;
-        *) answer=$output; return 1 ;;
-    esac && answer=$(with_role_names <<<"$answer")
+        2) answer=$(steps_from_released_pod "$@") ;;
+        *) false ;;
+    esac || { answer=$(cat "$scratch/stderr"; say "$output"); return 1; }
+    answer=$(with_role_names <<<"$answer")
 }
 
 # Sets `answer`. The pod that answered last may have gone since.

@@ -1,40 +1,39 @@
 # The preflight checks of a migration.
 
-# `kubectl exec` also exits with 0 when the connection was lost, so only a complete JSON answer counts.
-checked() { # OUTPUT of preflight; returns 0 = passed, 3 = a finding blocks the migration, 1 = incomplete output
-    case $1 in *'"severity": "stop"'*) return 3 ;; esac
-    grep -qE '^\[?\]$' <<<"$1"
-}
-
-# Formats the findings in preflight's JSON as text. Other lines pass through.
+# Prints the findings in preflight's JSON as text. Returns 0 if they allow the migration, 3 if one blocks it, and 1 if that is unknown:
+# `kubectl exec` also exits with 0 when the connection was lost.
 show_findings() {
-    awk '
-        function value(line, out, at) {
-            sub(/^ *"[a-z]+": "/, "", line); sub(/",$/, "", line)
-            for (out = ""; (at = index(line, "\\")) > 0; line = substr(line, at + 2))
-                out = out substr(line, 1, at - 1) (substr(line, at + 1, 1) == "n" ? "\n        " : substr(line, at + 1, 1))
-            return out line
+    query_json array '
+        split("seen fix paste", details, " ")
+        for (n = 0; n < json["#"] + 0; n++) {
+            severity = json[n ".severity"]
+            if (severity == "stop") status = 3; else if (severity != "note" && severity != "warn" && !status) status = 1
+            report = report severity "  " json[n ".sentence"] " (" json[n ".name"] ")\n"
+            for (i = 1; i <= 3; i++) if ((text = json[n "." details[i]]) != "" && tolower(text) != "nothing") report = report "      " text "\n"
+            if (json[n ".ignored"] == "true") report = report "      IGNORED by --ignore-checks: this check failed\n"
         }
-        /^    "name": /     { name = value($0); next }
-        /^    "severity": / { severity = value($0); next }
-        /^    "sentence": / { print severity "  " value($0) " (" name ")"; next }
-        /^    "(seen|fix|paste)": / { text = value($0); if (text != "" && tolower(text) != "nothing") print "      " text; next }
-        /^    "ignored": true/ { print "      IGNORED by --ignore-checks: this check failed"; next }
-        /^(\[|\]|\[\]|  \{|  \},?|    "[a-z_]+": .*|    \],?|      "[0-9a-f]+",?)$/ { next }
-        { print }'
+        gsub(/\036/, "\n        ", report)
+        printf "%s", report
+        exit status + 0' $'\036'
 }
 
-finding() { printf '    "%s": "%s",\n' name "$1" severity "$2" sentence "$3" fix "$4"; } # NAME SEVERITY SENTENCE FIX
+has_finding() { # FIELD VALUE
+    query_json array 'for (n = 0; n < json["#"] + 0; n++) if (json[n ".'"$1"'"] == "'"$2"'") exit 0; exit 1'
+}
+
+finding() { # NAME SEVERITY SENTENCE FIX [IGNORED]
+    printf '[{"name":"%s","severity":"%s","sentence":%s,"fix":%s,"ignored":%s}]' "$1" "$2" "$(json_string "$3")" "$(json_string "$4")" "${5:-false}" |
+        show_findings
+}
 
 # For a source pod without an agent. Prints a finding unless etcdctl has run and resolved the name; preflight itself sees whether it connected.
 probe_with_etcdctl() { # POD URL
-    local severity=stop
-    case ,$ignored_checks, in *,name-unknown,*) severity=warn ;; esac
+    local severity=stop is_ignored=false
+    case ,$ignored_checks, in *,name-unknown,*) severity=warn is_ignored=true ;; esac
     case $(kubectl_source exec "$1" -- etcdctl --endpoints="$2" --command-timeout=3s endpoint status 2>&1 </dev/null) in
         *'no such host'*)
             finding name-unknown "$severity" "the source cannot reach the target: its DNS does not resolve the host name in $2" \
-                "Add the name to the DNS of the source: $(command_for_sites hosts)"
-            [ "$severity" = stop ] || say '    "ignored": true'
+                "Add the name to the DNS of the source: $(command_for_sites hosts)" "$is_ignored"
             ;;
         *'executable file not found'*) finding way-back-not-checked note "not checked: whether this pod can reach $2" "The pod has neither etcd-usher nor etcdctl" ;;
         *'(Forbidden)'*) finding way-back-not-checked note "not checked: whether this pod can reach $2" "You lack the permission pods/exec for this pod" ;;
@@ -42,31 +41,34 @@ probe_with_etcdctl() { # POD URL
 }
 
 # Each source pod tries the peer port that preflight holds open. A new member that the source cannot reach would stay a learner.
+# Returns 3 if a finding blocks the migration.
 probe_url() { # URL
-    local name response
+    local name response text status=0
     for name in $(pods_of source); do
         response=$(kubectl_source exec "$name" -c usher -- etcd-usher preflight --reach="$1" --output=json ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>/dev/null </dev/null)
-        checked "$response"
-        case $?/$response in
-            0/*'"ignored": true'*) ;;
-            0/*) response='' ;;
-            1/*) response=$(probe_with_etcdctl "$name" "$1") ;;
+        text=$(show_findings <<<"$response")
+        case $? in
+            0) has_finding ignored true <<<"$response" || text='' ;;
+            3) status=3 ;;
+            *) text=$(probe_with_etcdctl "$name" "$1") || status=3 ;;
         esac
-        [ -z "$response" ] || printf 'From the source pod %s:\n%s\n' "$name" "$response"
+        [ -z "$text" ] || printf 'From the source pod %s:\n%s\n' "$name" "$text"
     done
+    return "$status"
 }
 
-# Passes the output of preflight on, and lets the source connect when preflight announces its port.
-relay() {
-    local line url
-    while IFS= read -r line; do
-        case $line in
-            '{"reach":"'*'"}') line=${line#*:\"}; probe_url "${line%\"\}}" ;;
-            'command terminated with exit code'*) ;;
-            [A-Z]*) if url=$(released_reach_url "$line"); then probe_url "$url"; else say "$line"; fi ;;
-            *) say "$line" ;;
-        esac
+# Lets the source connect when preflight announces its port, and returns like probe_url. Writes the rest of preflight's output to FILE.
+relay() { # FILE
+    local line url status=0
+    : >"$1"
+    while IFS= read -r line || [ -n "$line" ]; do
+        if { [[ $line == *reach* ]] && url=$(json_field "$line" reach); } || url=$(released_reach_url "$line"); then
+            probe_url "$url" || status=3
+        else
+            say "$line" >>"$1"
+        fi
     done
+    return "$status"
 }
 
 # The settings of the target's etcd that preflight compares, from its variables and its command line.
@@ -86,20 +88,23 @@ target_etcd_flags() {
 # Returns 0 if nothing stops the migration, 1 if the checks could not run, 2 for wrong flags, and 3 if a check failed.
 # It tries three times, because new DNS names take a moment to appear.
 check() {
-    local response try flags status
+    local try flags status exits
     flags=$(target_etcd_flags)
+    make_scratch
     refresh_names
     for try in 1 2 3; do
-        response=$(usher preflight --output=json --listen-for=20s ${flags:+"--etcd-flags=$flags"} ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>&1 | relay)
-        [ $? -ne 2 ] || { status=2; break; }
-        checked "$response"
+        usher preflight --output=json --listen-for=20s ${flags:+"--etcd-flags=$flags"} ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>"$scratch/stderr" |
+            relay "$scratch/findings" >"$scratch/report"
+        exits=${PIPESTATUS[0]}/${PIPESTATUS[1]}
+        show_findings <"$scratch/findings" >>"$scratch/report"
         status=$?
+        case $exits in 2/*) status=2; break ;; */0) ;; *) status=3 ;; esac
         [ "$status" -ne 0 ] || break
         [ "$status" -ne 3 ] || addresses_reach || break
         [ "$status" -eq 3 ] || find_pod # the pod has disappeared in the meantime
         [ "$try" = 3 ] || sleep 3
     done
-    say "$response" | show_findings | plain | sed 's/^/    /'
+    cat "$scratch/report" "$scratch/stderr" | plain | sed '/^command terminated with exit code/d; s/^/    /'
     [ "$status" -ne 0 ] || say "    no preflight check blocks the migration"
     return "$status"
 }

@@ -54,10 +54,11 @@ leave_names() {
 
 # Fails, with advice, if the target cannot reach the source's addresses, in which case DNS names cannot help.
 addresses_reach() {
-    local urls
+    local urls findings
     [ -n "$names_keeper" ] || return 0
     urls=$(addresses source "${source_service#*/}" "$from_set" | awk '!seen[$1]++ { print "http://" ($2 ~ /:/ ? "[" $2 "]" : $2) ":2380" }' | paste -sd, -)
-    case $(usher preflight --reach="$urls" --output=json 2>/dev/null) in *'"name": "silent"'*) ;; *) return 0 ;; esac
+    findings=$(usher preflight --reach="$urls" --output=json 2>/dev/null)
+    has_finding name silent <<<"$findings" || return 0
     say "  The pods in context $to cannot reach the source at $urls."
     say "  Allow that traffic in your routes, firewalls and NetworkPolicies, or give each pod its own Service."
     say "  These commands create internal load balancers on AWS, Azure, Google Cloud and Yandex Cloud."

@@ -84,9 +84,10 @@ claims_state() {
 
 # Pod readiness only triggers the check. The member list is the proof.
 has_rejoined() {
+    local member
     call_agent replace "$subject" --dry-run --timeout=5s </dev/null >/dev/null 2>&1
     [ -n "$answer" ] || { target_pods=$(pods_of target); enter_for_replace; return 1; }
-    [ "$(json_field "$answer" member_state)" = voter ] && [ "$(json_field "$answer" member)" != "$old_member" ]
+    [ "$(answer_word member_state)" = voter ] && member=$(answer_word member) && [ "$member" != "$old_member" ]
 }
 
 explain_slow_rejoin() { # STAGE
@@ -150,7 +151,8 @@ remove_and_delete() {
     local plan pod_uid
     progress "checking whether $subject can be replaced"
     ask_to_replace --dry-run --timeout=15s || agent_failed "$state"
-    plan=$(json_field "$answer" plan) old_member=$(json_field "$answer" member)
+    plan=$(answer_word plan) || fail_for_missing_field plan
+    old_member=$(json_field "$answer" member) || fail_for_missing_field member
     [ -z "$new_volume" ] || find_claims
     delete_subject --dry-run=server || fail "a dry run of deleting the pod or its PersistentVolumeClaims failed, so the replacement was not started. $state" 3
     confirm_replacement

@@ -3,9 +3,6 @@
 # finds a pod to run it in, and acts on the fields of its JSON answer.
 answer='' answer_text='' last_printed=''
 
-# Prints a field of the agent's last answer. Quotes inside values are escaped, so no value can be mistaken for a key.
-field_of() { sed -n "s/.*\"$1\":\"\{0,1\}\([A-Za-z0-9._-]*\).*/\1/p" <<<"$answer"; }
-
 # Prints the S3 credentials that are in the Secret now. They may differ from those that a running pod got at its start.
 current_s3_credentials() {
     local name secret key value where variables=''
@@ -72,10 +69,10 @@ call_restore() { # FLAGS...; standard input is passed on
     status=$?
     answer_text=$(plain <"$scratch/stderr" | sed '/^command terminated with exit code/d')
     # The check of the set record's owner precedes the command, and its answer has no step.
-    case $status/$answer in 3/'{"step":'*) ;; 3/'{'*'"reason":'*'}') answer="{\"step\":\"refuse\",${answer#\{}" ;; esac
-    case $answer in '{"step":'*'}') ;; *) answer='' ;; esac
+    [ "$status" -ne 3 ] || answer_word step >/dev/null || ! answer_word reason >/dev/null || answer=$(with_json_fields '"step":"refuse"' "$answer")
+    { answer_word step && answer_word reason; } >/dev/null || answer=''
     case $#/$status/$answer/$answer_text in 0/*) ;; */2//*etcd-usher*) fail_for_usage "$@" ;; esac
-    case $(field_of reason) in restore-old-agent | restore-complete) return 0 ;; esac
+    case $(answer_word reason) in restore-old-agent | restore-complete) return 0 ;; esac
     [ -z "$answer_text" ] || [ "$answer_text" = "$last_printed" ] || say "$answer_text"
     last_printed=$answer_text
     [ -n "$answer" ]
@@ -98,7 +95,7 @@ ask_with_source() { # FLAGS...
 # The agent names the pod that is to bootstrap. That pod stays selected, so a confirmed snapshot is uploaded only to it.
 continue_elsewhere() { # PODS that have already named another one
     local next
-    next=$(field_of pod)
+    next=$(answer_word pod) || fail_for_missing_field pod
     case " $1 " in *" $next "*) fail "the pods disagree about which of them bootstraps: $pod names $next again. Nothing was changed. Run the command again. If $next has lost its volume, add --gone=$next" 3 ;; esac
     ! is_gone "$next" || fail "etcd-usher in $pod would use $next, which --gone excludes. Stop that pod, or remove it from --gone. Nothing was changed." 3
     progress "connecting to $next"
@@ -119,25 +116,25 @@ ask_agent() { # PLAN FLAGS...
             enter "$pod" || await_restore_pod
             continue
         fi
-        offered=$(field_of plan) asked="$asked $pod"
+        offered=$(answer_word plan) asked="$asked $pod"
         # A plan is CLUSTER-CHECKSUM-QUORUM. The next pod must find the same situation, but only that pod reads the snapshot.
-        case $(field_of reason)/$plan in
+        case $(answer_word reason)/$plan in
             restore-other-member/) plan=$offered ;;
             "restore-changed/${offered/-*-/--}") # an agent that accepts only complete plans
                 [ "$plan" = "$offered" ] || { plan=$offered; continue; } ;;
         esac
-        { [ "$(field_of step)" = elsewhere ] && continue_elsewhere "$asked"; } || return 0
+        { [ "$(answer_word step)" = elsewhere ] && continue_elsewhere "$asked"; } || return 0
     done
 }
 
 # Exits unless the agent's answer lets the restore go on.
 handle_answer() {
-    case $(field_of step) in
+    case $(answer_word step) in
         confirm | wait | pause | done) ;;
         fail) exit 1 ;;
         *)
             [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || say "To restore the local file of that name, omit \"file:\"."
-            fail "the $command was refused ($(field_of reason)). Nothing was changed." 3
+            fail "the $command was refused ($(answer_word reason)). Nothing was changed." 3
             ;;
     esac
 }
@@ -163,11 +160,11 @@ report_success() {
 # An init container exits when its member starts, which kills the command. It is then repeated in another pod.
 follow() {
     local request failures since=$SECONDS
-    request=$(field_of request)
+    request=$(answer_word request)
     state="The restore continues without this command. To follow and verify it: $(own_set_command restore --wait)"
-    while [ "$(field_of step)" = wait ] && [ -z "$dry" ]; do
+    while [ "$(answer_word step)" = wait ] && [ -z "$dry" ]; do
         if [ $((SECONDS - since)) -ge 30 ]; then
-            show_log_of "$(field_of pod)"
+            show_log_of "$(answer_word pod)"
             since=$((SECONDS + 90))
         fi
         progress "waiting for the restore to complete"
@@ -178,11 +175,11 @@ follow() {
             sleep 1
             await_restore_pod
         done
-        request=${request:-$(field_of request)}
-        case $(field_of request) in '' | "$request") ;; *) fail "another restore request has replaced this one. To follow it: $(own_set_command restore --wait)" ;; esac
+        request=${request:-$(answer_word request)}
+        case $(answer_word request) in '' | "$request") ;; *) fail "another restore request has replaced this one. To follow it: $(own_set_command restore --wait)" ;; esac
     done
     handle_answer
-    [ "$(field_of reason)" = restore-complete ] || return 0
+    [ "$(answer_word reason)" = restore-complete ] || return 0
     if [ -z "$dry" ]; then report_success; else say "$answer_text"; fi
 }
 
@@ -206,7 +203,7 @@ check_in_helper_pod() {
     container=usher pod=$helper_pod
     if ! is_first_release; then
         ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $answer_text"
-        [ "$(field_of snapshot_ok)" = true ] || { say "$answer_text"; fail "the $command was refused ($(field_of reason)). Nothing was changed." 3; }
+        [ "$(answer_word snapshot_ok)" = true ] || { say "$answer_text"; fail "the $command was refused ($(answer_word reason)). Nothing was changed." 3; }
         say "The snapshot is intact, and this etcd version can restore it. The members will be checked once their pods run."
     elif [ -n "$moment$key_file" ]; then
         needs_newer_agent "$(backup_flag_name)"
@@ -219,7 +216,7 @@ check_in_helper_pod() {
 set_restore_result() {
     local ok=false
     [ "$exit_code" -ne 0 ] || ok=true
-    [ -z "$answer" ] || result="{\"ok\":$ok,\"error\":$(json_string "$last_error"),${answer#\{}"
+    [ -z "$answer" ] || result=$(with_json_fields "\"ok\":$ok,\"error\":$(json_string "$last_error")" "$answer")
 }
 
 has_migrated_away() { [ "$(kubectl_target get configmap "$(record_name)" -o 'jsonpath={.data.moved-away}' 2>/dev/null)" = true ]; }
@@ -257,8 +254,8 @@ require_set() {
 # Agents up to commit cf6b3d6 also take a silent sidecar for an old one, so only the named pod's own answer counts. Selects that pod.
 names_old_agent() {
     local name reporter=$pod
-    [ "$(field_of reason)" = restore-old-agent ] || return 1
-    name=$(field_of pod) state='Nothing was changed.'
+    [ "$(answer_word reason)" = restore-old-agent ] || return 1
+    name=$(answer_word pod) state='Nothing was changed.'
     progress "asking $name which commands it supports"
     enter "$name" && is_first_release && was_referred=yes && return
     fail "etcd-usher in $reporter gets no usable response from the agent of $name, so that member cannot be stopped for the $command. Nothing was changed.
@@ -291,9 +288,9 @@ restore_command() {
         ask_agent '' ${dry:+--dry-run}
         ! names_old_agent || { restore_old_pods; return; }
         handle_answer
-        [ "$(field_of step)" = confirm ] || { follow; return; }
+        [ "$(answer_word step)" = confirm ] || { follow; return; }
         [ -z "$dry" ] || return 0
-        plan=$(field_of plan)
+        plan=$(answer_word plan) || fail_for_missing_field plan
         confirm_restore
     fi
     state="The restore may have been requested already. The same command requests it only once: $(same_command)"

@@ -126,32 +126,26 @@ list_in_location() {
     ! is_first_release || needs_newer_agent "snapshot list"
     read_location --list
     [ "$output" != json ] || return 0
-    flatten_json <<<"$answer" | awk -F'\t' '
-        function cell(row, name) { return (row, name) in cells ? cells[row, name] : "-" }
-        $1 == "truncated" && $2 == "true" { is_cut = 1 }
-        function print_spans(kind, name, at, row) {
-            for (at = 0; at < count[kind]; at++) {
-                row = kind "." at
-                printf format, name, cell(row, "first_revision"), cell(row, "last_revision"), cell(row, "cluster"), cell(row, "first_time"), cell(row, "last_time")
-            }
+    json_field "$answer" 'snapshots.#' >/dev/null || fail_for_missing_field snapshots
+    query_json object '
+        format = "%-20s  %12s  %10s  %-16s  %s\n"
+        if (json["snapshots.#"] == "0") print "There are no snapshots."; else printf format, "TIME", "REVISION", "SIZE", "CLUSTER", "LOCATION"
+        split("time revision cluster place first_revision last_revision first_time last_time", columns, " ")
+        for (n = 0; n < json["snapshots.#"] + 0; n++) {
+            for (i in columns) if ((row[i] = json["snapshots." n "." columns[i]]) == "") row[i] = "-"
+            bytes = json["snapshots." n ".bytes"] + 0
+            printf format, row[1], row[2], (bytes < 1e6 ? sprintf("%.1f kB", bytes / 1e3) : sprintf("%.1f MB", bytes / 1e6)), row[3], row[4]
         }
-        { sub(/^changes\./, "", $1) }
-        split($1, path, ".") == 3 { cells[path[1] "." path[2], path[3]] = $2; count[path[1]] = path[2] + 1 }
-        END {
-            format = "%-20s  %12s  %10s  %-16s  %s\n"
-            if (count["snapshots"] == 0) print "There are no snapshots."; else printf format, "TIME", "REVISION", "SIZE", "CLUSTER", "LOCATION"
-            for (at = 0; at < count["snapshots"]; at++) {
-                row = "snapshots." at
-                bytes = cell(row, "bytes") + 0
-                size = bytes < 1e6 ? sprintf("%.1f kB", bytes / 1e3) : sprintf("%.1f MB", bytes / 1e6)
-                printf format, cell(row, "time"), cell(row, "revision"), size, cell(row, "cluster"), cell(row, "place")
-            }
-            if (is_cut) print "The list is truncated: older snapshots may be missing."
-            format = "%-10s  %12s  %12s  %-16s  %-24s  %s\n"
-            if (count["ranges"] + count["gaps"] > 0) printf "\n" format, "CHANGES", "FIRST", "LAST", "CLUSTER", "FROM", "TO"
-            print_spans("ranges", "restorable"); print_spans("gaps", "gap")
-            if (count["gaps"] > 0) print "warning: the continuous backup has a gap. A revision in it can be restored only if the next snapshot is not compacted past it."
-        }'
+        if (json["truncated"] == "true") print "The list is truncated: older snapshots may be missing."
+        format = "%-10s  %12s  %12s  %-16s  %-24s  %s\n"
+        ranges = json["changes.ranges.#"] + 0; gaps = json["changes.gaps.#"] + 0
+        if (ranges + gaps > 0) printf "\n" format, "CHANGES", "FIRST", "LAST", "CLUSTER", "FROM", "TO"
+        for (n = 0; n < ranges + gaps; n++) {
+            span = n < ranges ? "changes.ranges." n : "changes.gaps." (n - ranges)
+            for (i in columns) if ((row[i] = json[span "." columns[i]]) == "") row[i] = "-"
+            printf format, (n < ranges ? "restorable" : "gap"), row[5], row[6], row[3], row[7], row[8]
+        }
+        if (gaps > 0) print "warning: the continuous backup has a gap. A revision in it can be restored only if the next snapshot is not compacted past it."' <<<"$answer"
 }
 
 verify_in_location() {

@@ -111,7 +111,7 @@ status_command() {
         [ -z "$report" ] || printf '%s\n\n' "$report"
         printf %s "$summary"
     elif [ -n "$report" ]; then
-        result="{\"ok\":true,\"contexts\":[$summary_json],${report#\{}"
+        result=$(with_json_fields "\"ok\":true,\"contexts\":[$summary_json]" "$report")
     else
         result="{\"ok\":false,\"contexts\":[$summary_json]}"
     fi

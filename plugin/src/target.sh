@@ -74,13 +74,27 @@ enter_any() { # POD...
 enter_target() { find_target; enter_any $target_pods; }
 
 # Runs a command of the agent with --output=json, and shows its text as it comes. Sets `answer` to its result, or to nothing if that is
-# incomplete, and `agent_exit`. Standard input is passed on. True only if the result, which is the last line, says "ok".
+# incomplete, and `agent_exit`. Standard input is passed on. True only if the result, which is the last object, says "ok".
 call_agent() { # COMMAND [FLAGS...]
     make_scratch
     kubectl_target exec -i "$pod" -c "$container" -- etcd-usher "$1" --output=json "${@:2}" 2>&1 >"$scratch/answer" | agent_text
-    agent_exit=${PIPESTATUS[0]} answer=$(tail -n 1 "$scratch/answer")
-    is_json "$answer" || answer=''
-    [ "$(json_field "$answer" ok)" = true ]
+    agent_exit=${PIPESTATUS[0]}
+    read_answer
+}
+
+# Sets `answer` to the last object that the agent has printed, and writes those before it to the file `items`, one on each line.
+read_answer() {
+    read_json lines <"$scratch/answer" >"$scratch/objects"
+    sed '$d' "$scratch/objects" >"$scratch/items"
+    answer=$(tail -n 1 "$scratch/objects")
+    case $(json_field "$answer" ok) in true) return 0 ;; false) ;; *) answer='' ;; esac
+    return 1
+}
+
+# Prints a field of `answer` that is a name, an ID or a number. Fails if it is missing, empty or anything else.
+answer_word() { json_field "$answer" "$1" | LC_ALL=C grep -xE '[A-Za-z0-9._-]+'; } # PATH
+fail_for_missing_field() { # PATH
+    fail "the response of etcd-usher in $pod has no valid field \"$1\". Check that the plugin's version matches the agent's: $(own_command version). $state"
 }
 
 agent_text() {

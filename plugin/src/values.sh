@@ -197,7 +197,7 @@ values_command() {
     typed_values
     flag_values
     resources=$(value_part resources)
-    case $resources in '' | '{}' | '{"limits":{},"requests":{}}') ;; *) say "resources: $resources" ;; esac
+    [ -z "$(read_json object <<<"$resources")" ] || say "resources: $resources"
     volume_values
     certificates
     password

@@ -37,6 +37,7 @@ case " $* " in
     *' --output=json '*) echo "working$TEXT" >&2; sleep "${SLEEP:-0}"; printf '%s\n' "$ANSWER" ;;
 esac
 """
+REPLACES = '{"ok":true,"member":"c1","member_state":"voter","plan":"c1"}'
 
 
 @pytest.fixture(scope="module")
@@ -247,7 +248,7 @@ def test_json_output_of_the_other_migration_commands(user):
 
 def test_words_that_kubectl_users_type(user):
     assert user.run("verify -y")[0] == user.run("-y version")[0] == 0
-    assert user.run("replace pods/etcd-0 --dry-run")[0] == user.run("replace po/etcd-0 --dry-run")[0] == 0
+    assert user.run("replace pods/etcd-0 --dry-run", ANSWER=REPLACES)[0] == user.run("replace po/etcd-0 --dry-run", ANSWER=REPLACES)[0] == 0
     assert user.run("hosts --context west --from-set db")[0] == user.run("names --context west --sets")[0] == 0
     code, _, err = user.run("rescue --set missing -n prod")
     assert code == 3 and "no StatefulSet missing in namespace prod of context here. Select it with --set" in err
@@ -280,7 +281,7 @@ RESUMES = None  # the message ends with the command that was typed
     ("verify", "version", "", "Nothing was changed."), ("replace etcd-0 --wait", "--timeout=5s", "", "Nothing was changed."),
     ("snapshot save x.db", "snapshot", "", RESUMES), ("snapshot save file:/x", "snapshot", "", "file:/x once it is complete."),
     ("snapshot list file:/x", "--list", "", "Nothing was changed."), ("snapshot verify file:/x", "--check", "", "Nothing was changed."),
-    ("replace etcd-0 -y", "--timeout=15s", "", "Nothing was changed."), ("replace etcd-0 -y", "--dry-run=false", '{"ok":true}', RESUMES),
+    ("replace etcd-0 -y", "--timeout=15s", "", "Nothing was changed."), ("replace etcd-0 -y", "--dry-run=false", REPLACES, RESUMES),
     ("replace etcd-0 --wait", "pod", "", "kubectl usher replace etcd-0 --wait --context here"), ("approve etcd-0", "question", "", "Nothing was changed."),
     ("restore --from file:/x -y", "--yes", "", RESUMES), ("restore --cancel", "--cancel", "", RESUMES), ("rescue -y", "--yes", "", RESUMES),
     ("restore --from file:/x --again -y", "--yes", "", "kubectl usher restore --wait --context here --set etcd"),

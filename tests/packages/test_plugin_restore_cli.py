@@ -4,7 +4,7 @@ import subprocess
 import time
 
 import pytest
-from test_plugin_cli import KUBECTL, User, shipped  # noqa: F401
+from test_plugin_cli import KUBECTL, REPLACES, User, shipped  # noqa: F401
 
 PODS = """
 *' get pods '*Succeeded*) printf 'etcd/etcd-%s/\\n' 0 1 2 ;;
@@ -53,7 +53,7 @@ def is_running(pid):
 def test_pods_that_look_ready_on_failed_nodes_are_not_waited_for(user_with, line):
     user = user_with(FAILED_NODES, COMPLETES, "*' etcd-usher status '*) echo table ;;")
     began = time.monotonic()
-    code, out, err = user.run(line)
+    code, out, err = user.run(line, ANSWER=REPLACES)
     assert code == 0 and time.monotonic() - began < 18, (out, err)  # a single blocked call is given 20 s
     assert "Terminated" not in err and not list(user.home.glob("kubectl-usher.*/*.status"))
     assert not any(map(is_running, (user.home / "blocked").read_text().split()))
