@@ -132,7 +132,7 @@ $(BUILD)/agent/%.o: agent/%.c $(BUILD)/flags $(STATIC:=/packages)
 	$(call say,CC,$<)
 	$(Q)$(call compile,$(ALL_CPPFLAGS) $(ALL_CFLAGS))
 
-$(GENERATED)/%.pb-c.c $(GENERATED)/%.pb-c.h &: agent/etcd/%.proto
+$(GENERATED)/%.pb-c.c $(GENERATED)/%.pb-c.h: agent/etcd/%.proto
 	@mkdir -p $(@D)
 	$(call say,GEN,$<)
 	$(Q)protoc-c --proto_path=$(<D) --c_out=$(GENERATED) $<
@@ -274,7 +274,7 @@ s3-server: ## build SeaweedFS from its Go module for the S3 tests, once (cached;
 lab-tools: ## build Kubernetes from its Go modules for test-kube, once (cached; minutes)
 	@tests/tools/build-lab
 
-image: ## build the container image and print its size (needs a container engine)
+image: ## build the container image and print its size (needs a container engine); PLATFORM=linux/amd64 cross-builds it
 	@tests/tools/deps image
 	@packaging/image
 

@@ -26,8 +26,8 @@ TEXT
 is_kubectl_flag() { case $(kubectl_flags_help) in *" $1 "*) return 0 ;; esac; return 1; }
 
 # A kuberc can change the defaults of kubectl's flags, for example make `delete` interactive. Such preferences must not
-# affect this script.
-kubectl() { KUBECTL_KUBERC=false KUBERC=off command kubectl ${kubectl_flags[@]+"${kubectl_flags[@]}"} "$@" 7>&- 8>&- 9>&-; }
+# affect this script. Not `command kubectl`: in a background job of bash 3.2, that replaces the shell, which skips the rest of the job.
+kubectl() { env KUBECTL_KUBERC=false KUBERC=off kubectl ${kubectl_flags[@]+"${kubectl_flags[@]}"} "$@" 7>&- 8>&- 9>&-; }
 
 # The global flags for a command line that is printed, with a space before each. A token is never printed.
 printed_kubectl_flags() {

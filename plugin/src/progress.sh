@@ -47,8 +47,11 @@ trap_interrupts() {
     exec 7>&2
     trap interrupted INT
 }
+# Background jobs may ignore Ctrl-C, and so does a kubectl that they start.
 interrupted() {
     exec 2>&7
+    # shellcheck disable=SC2046 # one word for each process
+    kill $(descendants_of $$) 2>/dev/null
     fail "interrupted.${state:+ $state}" 130
 }
 

@@ -1,11 +1,12 @@
 # `kubectl exec` and `kubectl logs` block for 30 s or more when the node of their pod has failed, and such a pod can still look ready.
 # These functions run in subshells, because they need traps: background commands ignore Ctrl-C.
-kill_with_children() { # PID; also the children's children
-    # shellcheck disable=SC2046 # one word for each process
-    kill "$1" $(ps -A -o pid= -o ppid= | awk -v root="$1" '
+descendants_of() { # PID
+    ps -A -o pid= -o ppid= | awk -v root="$1" '
         { parent[$1] = $2 }
-        END { for (pid in parent) for (at = pid; (at in parent) && at + 0 > 1; at = parent[at]) if (parent[at] == root) print pid }') 2>/dev/null
+        END { for (pid in parent) for (at = pid; (at in parent) && at + 0 > 1; at = parent[at]) if (parent[at] == root) print pid }'
 }
+# shellcheck disable=SC2046 # one word for each process
+kill_with_children() { kill "$1" $(descendants_of "$1") 2>/dev/null; } # PID
 
 within_seconds() ( # LIMIT COMMAND...
     end=$((SECONDS + $1))

@@ -1,0 +1,79 @@
+"""The scripts that run on a laptop, without the tools that macOS lacks. kubectl and the container engine are scripts."""
+# flake8: noqa: F811
+import contextlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+
+import pytest
+from bed.bed import ROOT
+from bed.process import wait_until
+from test_plugin_cli import shipped, step  # noqa: F401
+from test_plugin_restore_cli import is_running, user_with  # noqa: F401
+
+COMMON_TOOLS = "bash sh env cat cp mv rm mkdir mktemp dirname basename grep gzip wc sleep date".split()
+# BSD sed takes the word after -i for a suffix.
+SED = f'#!/bin/sh\n[ "$1" != -i ] || {{ suffix=$2; shift 2; set -- "-i$suffix" "$@"; }}\nexec {shutil.which("sed")} "$@"\n'
+ENGINE = """#!/bin/sh
+echo "$*" >>"$HOME/calls"
+case $* in
+    'image inspect --format '*) echo linux/arm64 ;;
+    'image inspect '*) exit 1 ;;
+    'pull '*) exit "${PULL:-0}" ;;
+    'save '*) echo image >"$5" ;;
+esac
+"""
+
+
+@pytest.fixture
+def laptop(tmp_path):
+    tools = tmp_path / "bin"
+    tools.mkdir()
+    for name in COMMON_TOOLS:
+        (tools / name).symlink_to(shutil.which(name))
+    for name, text in (("sed", SED), ("engine", ENGINE)):
+        (tools / name).write_text(text)
+        (tools / name).chmod(0o755)
+
+    def run(script, *words, **variables):
+        return subprocess.run([ROOT / script, *words], capture_output=True, text=True, timeout=120,
+                              env={"PATH": str(tools), "HOME": str(tmp_path), "ENGINE": str(tools / "engine"), **variables})
+    return run
+
+
+@pytest.mark.parametrize("platform", ["", "linux/amd64"])
+def test_the_image_is_built_for_the_chosen_platform(laptop, tmp_path, platform):
+    done = laptop("packaging/image", tmp_path / "image.tar", PLATFORM=platform)
+    build, = (call for call in (tmp_path / "calls").read_text().splitlines() if call.startswith("build "))
+    assert (done.returncode, done.stderr) == (0, "") and ("--platform linux/amd64" in build) == bool(platform)
+    assert ("make image PLATFORM=linux/amd64" in done.stdout) == (not platform)
+
+
+def test_a_failed_pull_is_named(laptop, tmp_path):
+    done = laptop("packaging/image", tmp_path / "image.tar", PULL="1")
+    assert done.returncode == 1 and "cannot pull debian:" in done.stderr
+
+
+@pytest.mark.parametrize("platform", ["kubernetes", "openshift"])
+def test_post_render_removes_the_user_for_openshift(laptop, tmp_path, platform):
+    done = laptop("charts/dropins/post-render", "--component", tmp_path / "component", "plain-statefulset", "etcd", "default", platform)
+    assert done.returncode == 0 and ("runAsUser:" in (tmp_path / "component/usher.yaml").read_text()) == (platform == "kubernetes")
+
+
+@pytest.mark.parametrize("line, blocked_call", [("status", "get pods"), ("status", "get services"), ("verify", "etcd-usher version"),
+                                                ("migrate --from-set db --to-set etcd", "handover")])
+def test_ctrl_c_ends_a_kubectl_in_the_background(user_with, line, blocked_call):
+    """Under bash 3.2, a background job passes on that it ignores SIGINT."""
+    user = user_with(f"""*' {blocked_call} '*) trap '' INT; echo $$ >>"$HOME/blocked"; exec sleep 100 ;;""")
+    process = user.start(line, ANSWER=json.dumps(step("handover")))
+    try:
+        wait_until(lambda: (user.home / "blocked").exists() and (user.home / "blocked").read_text(), "kubectl blocks")
+        os.killpg(process.pid, signal.SIGINT)
+        assert process.wait(60) == 130
+        wait_until(lambda: not any(map(is_running, (user.home / "blocked").read_text().split())), "kubectl has ended", 30)
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        process.communicate()
