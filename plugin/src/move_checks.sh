@@ -57,15 +57,14 @@ probe_url() { # URL
     return "$status"
 }
 
-# Lets the source connect when preflight announces its port, and returns like probe_url. Writes the rest of preflight's output to FILE.
-relay() { # FILE
+# Lets the source connect when preflight announces its port, and returns like probe_url. Passes on the rest of preflight's standard error.
+relay() {
     local line url status=0
-    : >"$1"
     while IFS= read -r line || [ -n "$line" ]; do
         if { [[ $line == *reach* ]] && url=$(json_field "$line" reach); } || url=$(released_reach_url "$line"); then
             probe_url "$url" || status=3
         else
-            say "$line" >>"$1"
+            say "$line"
         fi
     done
     return "$status"
@@ -93,8 +92,8 @@ check() {
     make_scratch
     refresh_names
     for try in 1 2 3; do
-        usher preflight --output=json --listen-for=20s ${flags:+"--etcd-flags=$flags"} ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>"$scratch/stderr" |
-            relay "$scratch/findings" >"$scratch/report"
+        usher preflight --output=json --listen-for=20s ${flags:+"--etcd-flags=$flags"} ${ignored_checks:+"--ignore-checks=$ignored_checks"} 2>&1 >"$scratch/findings" |
+            relay >"$scratch/report"
         exits=${PIPESTATUS[0]}/${PIPESTATUS[1]}
         show_findings <"$scratch/findings" >>"$scratch/report"
         status=$?
@@ -104,7 +103,7 @@ check() {
         [ "$status" -eq 3 ] || find_pod # the pod has disappeared in the meantime
         [ "$try" = 3 ] || sleep 3
     done
-    cat "$scratch/report" "$scratch/stderr" | plain | sed '/^command terminated with exit code/d; s/^/    /'
+    plain <"$scratch/report" | sed '/^command terminated with exit code/d; s/^/    /'
     [ "$status" -ne 0 ] || say "    no preflight check blocks the migration"
     return "$status"
 }

@@ -52,7 +52,7 @@ ask_to_replace() { # FLAG...
     call_agent replace "$subject" "$@" </dev/null
 }
 
-uid_of() { kubectl_target statefulset_field "$1" "$2" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # KIND NAME
+uid_of() { kubectl_target get "$1" "$2" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # KIND NAME
 
 # Sets `claims` to lines of "NAME UID", for those that the StatefulSet creates again.
 find_claims() {

@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""portable_shell.py FILE...: reports constructs that fail on macOS, which has bash 3.2 and BSD tools, and then exits with 1."""
+"""portable_shell.py FILE...: reports constructs that fail on macOS, which has bash 3.2 and BSD tools, and then exits with 1.
+
+In Markdown it checks the sh blocks and the inline code. In a chart's NOTES.txt it checks the indented lines.
+"""
 import re
 import sys
 
@@ -9,8 +12,10 @@ PATTERNS = {
                              r"|&>>|\|&|;;?&|\[\[? -v |\bwait -[nfp]|\bread\b[^;|]*(-t ?\d*\.|-\w*[Ni] )|%\([^)]*\)T|\{\w+\}[<>]|\{\d+\.\.\d+\.\.",
     "with `set -u`, bash 3.2 fails on an empty array: write ${a[@]+\"${a[@]}\"}": r'(?<!\]\+")\$\{(\w+\[[@*]\]|[@*])\}',
     "a quoted regular expression is a literal string": r"=~ +[\"']",
-    "needs GNU tools": r"\b(readlink -[fem]|sed (-\w+ )*-\w*[irsz]|date( -u)? (-d|--|-I)|date .*%N|grep (-\w+ )*-\w*P|stat -c|mktemp (-d )?(-p|--)|xargs -[rd]"
-                       r"|head -[cn] ?-|base64 -w|ps .*--)|(^|[;|&({]) *(timeout|realpath|tac|nproc|flock|setsid) |\bsed (-n )?('[^']*|\"[^\"]*)\\[+?|sSwWbt]",
+    "needs GNU tools": r"\b(readlink -[fem]|sed (-\w+ )*(-[nE]*(i(?!\.)|[rsz])|--)|date( -u)? (-d|--|-I)|date .*%N|grep (-\w+ )*-\w*P|stat (-c|--)"
+                       r"|mktemp (-d )?(-p|--)|xargs (-\w+ )*(-[rda]|--)|head -[cn] ?-|base64 (-d )?(-w|--wrap)|ps .*--)"
+                       r"|(^|[;|&({]|\b(then|do|sudo)) *(timeout|realpath|tac|nproc|flock|setsid) |\bsed (-[ne] |-i\S* )*('[^']*|\"[^\"]*)\\[+?|sSwWbt]",
+    "macOS has no sha256sum: fall back to `shasum -a 256` on the same line": r"^(?!.*\bshasum\b).*\bsha256sum\b",
 }
 HERE_DOCUMENT = re.compile(r"<<-?'?(\w+)'?")
 # The tokens that matter in each context: a command, a command in $( ), a subshell or arithmetic, double quotes, and ${ }.
@@ -46,15 +51,31 @@ def substitution_problems(text):
         yield len(text) - 1, f"this check lost track of the syntax, inside {' '.join(stack)}"
 
 
-def problems(text):
-    """Yields (line number, problem)."""
+def documented_commands(path, text):
+    """Yields (line number, command)."""
+    fence = None
     for number, line in enumerate(text.splitlines(), 1):
+        if path.endswith(".txt"):
+            yield number, re.sub(r"\{\{.*?\}\}", "", line) if line.startswith("  ") else ""
+        elif line.lstrip().startswith("```"):
+            fence = line.strip()[3:] if fence is None else None
+        elif fence == "sh" or (fence == "console" and line.startswith("$ ")):
+            yield number, line.removeprefix("$ ")
+        elif fence is None:
+            yield from ((number, code) for code in re.findall(r"`([^`]*)`", line) if " " in code)
+
+
+def problems(path, text):
+    """Yields (line number, problem)."""
+    is_document = path.endswith((".md", ".txt"))
+    for number, line in documented_commands(path, text) if is_document else enumerate(text.splitlines(), 1):
         code = re.sub(r"(^|\s)# .*", "", line)
         yield from ((number, problem) for problem, pattern in PATTERNS.items() if re.search(pattern, code))
-    yield from ((text.count("\n", 0, offset) + 1, problem) for offset, problem in substitution_problems(text))
+    if not is_document:
+        yield from ((text.count("\n", 0, offset) + 1, problem) for offset, problem in substitution_problems(text))
 
 
 if __name__ == "__main__":
-    findings = [f"{path}:{number}: {problem}" for path in sys.argv[1:] for number, problem in problems(open(path, encoding="utf-8").read())]
+    findings = [f"{path}:{number}: {problem}" for path in sys.argv[1:] for number, problem in problems(path, open(path, encoding="utf-8").read())]
     print(*findings, sep="\n", end="\n" * bool(findings))
     sys.exit(bool(findings))

@@ -57,9 +57,9 @@ def test_null_is_not_a_missing_field(user):
 
 def test_truncated_and_invalid_input_yields_nothing(user):
     whole = json.dumps(DOCUMENT)
-    invalid = ['{"ok":true,"ok":false}', '{"ok":true,"\\u006fk":true}', '{"ok":true,}', '{"ok" true}', '{"ok":true "a":1}', '{"ok":true]', '{"a":[1}]}', "{ok:true}",
-               '{"ok":tru}', '{"ok":truefalse}', '{"a":01}', '{"a":[1,]}', '{"a":[,1]}', '{"a":}', '{"a"}', '{"a"::1}', '{"a":"\\x"}', '{"a":"\\u12"}', '{1:2}',
-               '{"ok":true}}', '{"ok":true} text', '{"ok":true},', '{"ok":true}{"ok"', "true", '"ok"', "[]"]
+    invalid = ['{"ok":true,"ok":false}', '{"ok":true,"\\u006fk":true}', '{"ok":true,}', '{"ok" true}', '{"ok":true "a":1}', '{"ok":true]', '{"a":[1}]}',
+               "{ok:true}", '{"ok":tru}', '{"ok":truefalse}', '{"a":01}', '{"a":[1,]}', '{"a":[,1]}', '{"a":}', '{"a"}', '{"a"::1}', '{"a":"\\x"}', '{"a":"\\u12"}',
+               '{1:2}', '{"ok":true}}', '{"ok":true} text', '{"ok":true},', '{"ok":true}{"ok"', "true", '"ok"', "[]"]
     script = 'while IFS= read -r text; do for mode in object sequence lines; do ! read_json $mode <<<"$text" || echo "$mode accepts $text"; done; done'
     assert shell(user, script, "\n".join([*(whole[:end] for end in range(1, len(whole))), *invalid, ""])) == (0, "")
     assert shell(user, "read_json object", "") == shell(user, "read_json object", "{}{}") == shell(user, "read_json array", "{}") == (1, "")
@@ -120,7 +120,7 @@ def test_the_findings_of_preflight(user):
 
 def test_the_findings_of_the_source_do_not_complete_those_of_the_target(user_with):
     ignored = json.dumps([{**FINDING, "ignored": True}], indent=2)
-    user = user_with(f"*' preflight --reach='*) printf '%s\\n' '{ignored}' ;;", """*' preflight '*) printf '{"reach":"http://etcd-0:2380"}\\n[\\n' ;;""",
+    user = user_with(f"*' preflight --reach='*) printf '%s\\n' '{ignored}' ;;", """*' preflight '*) echo '{"reach":"http://etcd-0:2380"}' >&2; echo '[' ;;""",
                      "*' get pods '*Succeeded*) printf '%s\\n' etcd/etcd-0/ db/db-0/ ;;", "*' shrink '*) exit 1 ;;")
     code, out, err = user.run("migrate --from-set db --to-set etcd --snapshot none", ANSWER=json.dumps(step("prepare"), separators=(",", ":")))
     assert code == 1 and "From the source pod db-0" in out and "checks could not run" in err
