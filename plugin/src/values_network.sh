@@ -44,6 +44,7 @@ network_policy() {
     other=$(other_site_peers "$space")
     if [ -n "$other" ]; then
         to_run "before you migrate, let the target's pods through the source's NetworkPolicy" "$(open_source_command "$selector" "$(sed -n '1s/|.*//p' <<<"$rules")")"
+        [ -z "$peer_cidrs" ] || say "# With Cilium, ipBlock matches no node by default, which can block load balancers: see docs/plugin.md#networkpolicies-under-cilium"
         say "# After the migration, remove the source from peerFrom, and run: $(printed_source_kubectl) delete networkpolicy $set-migration"
     else
         lacks "networkPolicy: the source and the target must admit each other's pods. Run this again with --peer-cidrs, or with --to $from within one Kubernetes cluster"
