@@ -37,5 +37,6 @@
       "set --endpoints to the client URLs of the members themselves")                                                  \
     X(811, ACCESS_TLS_FILES, "tls-files-unusable", "J15",                                                              \
       "the agent cannot load its client certificate, key or CA file",                                                  \
-      "check that --cert, --key and --cacert are PEM files that the agent can read, and that the key matches the "     \
+      "check that --cert, --key and --cacert are PEM files (not UTF-16) that the agent can read, and that the key "    \
+      "matches the "                                                                                                   \
       "certificate and has no passphrase")
