@@ -227,7 +227,9 @@ def test_a_rollout_from_cf6b3d6_and_back(bed, sites):
             replace(pod, old)
             sites.assert_claim([pod for pod in pods if not pod.programs])
     await_backup(pods[2:])
-    sites.assert_range(pods[2], first, sites.assert_claim(pods[2:]))
+    last = sites.assert_claim(pods[2:])  # a snapshot makes it restorable before the segments reach it
+    wait_until(lambda: changes(pods[2])["uploaded_revision"] >= last, lambda: changes(pods[2]), LIMIT_S)
+    sites.assert_range(pods[2], first, last)
     assert all(name.endswith(".age") for name in list(sites.store.objects["backups"]) if "/changes-" in name)
     assert {name.partition(".")[2] for name in snapshots(sites.store)} == {"db", "db.gz.age"}
 
