@@ -10,7 +10,7 @@ import yaml
 from certificates import Authority
 from lab import tools_image
 from release import ROOT, Release, call, client, encode
-from restores import volume_of
+from restores import advice_in, volume_of
 
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
@@ -305,7 +305,7 @@ def test_restore(follow, tmp_path, rest):
         walk.run("Take a snapshot / Without the plugin")
     release.kubectl("delete", "pvc", "data-etcd-1", "data-etcd-2", "--wait=false")
     release.end_pods("etcd-1", "etcd-2")
-    release.lab.wait(lambda: "claim" not in release.log("etcd-1") and "no quorum" in release.log("etcd-1"), "etcd-1 waits for a quorum", 120)
+    release.lab.wait(lambda: advice_in(release.log("etcd-1")), lambda: release.log("etcd-1"), 120)
     if rest == "a snapshot":
         walk.run("Restore a snapshot")
     else:

@@ -134,9 +134,10 @@ def test_two_nodes_die_with_their_disks(tmp_path):
         lab.wait(lambda: [pod["status"]["phase"] for pod in release.pods().values()] == ["Pending", "Pending", "Running"], "two pods are Pending", 120)
 
         command = lab.wait(lambda: advice_in(release.log("etcd-2")), "the log names a command", 180, 1)
-        gone = gone_flag_in(shell.run(f"{command} --yes", 3))
+        gone = gone_flag_in(command)
+        assert gone_flag_in(shell.run(f"{command.replace(gone, '')} --yes", 3)) == gone
         assert sorted(gone.removeprefix("--gone=").split(",")) == list(lost) and cluster_id(release) == old
-        assert "Done." in shell.run(f"{command} --yes {gone}")
+        assert "Done." in shell.run(f"{command} --yes")
         assert release.names() == ["etcd-2"]
 
         for node in nodes:  # the lost pods return with the data of the old cluster
