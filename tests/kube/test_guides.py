@@ -10,7 +10,7 @@ import yaml
 from certificates import Authority
 from lab import tools_image
 from release import ROOT, Release, call, client, encode
-from restores import advice_in, volume_of
+from restores import advice_in, lose_volumes, volume_of
 
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
@@ -303,8 +303,7 @@ def test_restore(follow, tmp_path, rest):
     if rest == "a snapshot":
         walk.run("Take a snapshot")
         walk.run("Take a snapshot / Without the plugin")
-    release.kubectl("delete", "pvc", "data-etcd-1", "data-etcd-2", "--wait=false")
-    release.end_pods("etcd-1", "etcd-2")
+    lose_volumes(release, "etcd-1", "etcd-2")
     release.lab.wait(lambda: advice_in(release.log("etcd-1")), lambda: release.log("etcd-1"), 120)
     if rest == "a snapshot":
         walk.run("Restore a snapshot")

@@ -4,7 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from lab import Lab
-from release import Release, call, encode, read_keys
+from release import Release, call, client, encode, read_keys
 from restores import Shell, advice_in, cluster_id, lose_volumes, workload
 
 RESTORE = "kubectl usher restore --from etcd.db --yes"
@@ -138,6 +138,7 @@ def test_two_nodes_die_with_their_disks(tmp_path):
         assert gone_flag_in(shell.run(f"{command.replace(gone, '')} --yes", 3)) == gone
         assert sorted(gone.removeprefix("--gone=").split(",")) == list(lost) and cluster_id(release) == old
         assert "Done." in shell.run(f"{command} --yes")
+        client.HEADERS_OF.clear()  # the tokens belong to the old cluster
         assert release.names() == ["etcd-2"]
 
         for node in nodes:  # the lost pods return with the data of the old cluster
