@@ -147,7 +147,8 @@ def test_a_split_brain_is_reported_on_both_sides(bed, secret):  # noqa: F811
         assert status_of(pod)["other_cluster"]["cluster_id"] == status_of(other)["cluster_id"]
         assert metric(pod, "split_brain") == 1 and "restore --join" in warnings_of(pod)
         assert "SPLIT BRAIN" in usher(pod, "status", "--output=table").stdout
-        assert status_of(pod)["ready"] and '"reason":"two-clusters"' in (pod.folder / "sidecar.log").read_text()
+        wait_until(lambda: status_of(pod)["ready"], lambda: status_of(pod))  # one of the sidecars has just restarted
+        assert '"reason":"two-clusters"' in (pod.folder / "sidecar.log").read_text()
     assert status_of(small)["former_cluster_ids"] == [status_of(large[0])["cluster_id"]]
 
 
