@@ -52,9 +52,9 @@ def test_a_running_cluster_is_restored_in_its_pods(lab, namespace, tmp_path, val
 
 @pytest.mark.slow
 def test_deleting_the_pod_ends_the_restart_back_off(lab, namespace, tmp_path):
-    """The kubelet delays the second restart of a container. The deleted pod is the one that bootstraps, and runs the command."""
+    """The kubelet delays the second restart of a container, and so the trial. The deleted pod is the one that bootstraps, and runs the command."""
     def is_backing_off():
-        return "cluster-id" not in release.record()["data"] and "running" not in release.container("etcd-0", "etcd")["state"]
+        return "running" not in release.container("etcd-0", "etcd")["state"]
     release = Release(lab, namespace)
     shell = install_and_save(release, tmp_path)
     shell.run(RESTORE)
