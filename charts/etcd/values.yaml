@@ -130,8 +130,10 @@ restore:
 join:
   # Client URLs of an existing cluster to join, as the target of a migration does. The pods then never bootstrap a cluster
   endpoints: []
-  # With `join.endpoints`: install with 0 replicas, so that `kubectl usher migrate` can run its checks before it scales up. Implies
-  # `scaledBy: kubectl`
+  # With `join.endpoints`: the pods wait until `kubectl usher migrate` has run its checks, and the update strategy is OnDelete
+  waitForMigration: false
+  # With `join.endpoints`: install with 0 replicas. Implies `scaledBy: kubectl`. Use `waitForMigration` instead: a rollback to this revision, or a
+  # GitOps sync, stops all members
   deferStart: false
   # ID of the cluster to join, in hex. The pods refuse to join any other
   expectClusterId: ""

@@ -1,4 +1,4 @@
-# A temporary pod that runs etcd-usher while the target StatefulSet has no pods.
+# A temporary pod that runs etcd-usher while no pod of the target StatefulSet has started.
 helper_pod='' has_helper_pod=''
 
 field() { [ -z "$2" ] || printf ',"%s":%s' "$1" "$2"; }
@@ -53,6 +53,8 @@ helper_pod_manifest() {
     printf '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s","labels":%s}' "$helper_pod" "$labels"
     printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200,"hostname":"%s-0","subdomain":"%s"' "$to_set" "$(helper_part service)"
     printf ',"readinessGates":[{"conditionType":"etcd-usher.io/never"}]' # never ready, so it gets no client traffic
+    # A first pod that waits for the migration has a node already. Its anti-affinity could keep this pod off every node.
+    [ "$command" != migrate ] || field nodeName "$(kubectl_target get pod "$to_set-0" --ignore-not-found -o 'jsonpath={.spec.nodeName}' | sed 's/..*/"&"/')"
     printf ',"enableServiceLinks":false,"automountServiceAccountToken":false,"terminationGracePeriodSeconds":1'
     for name in serviceAccountName dnsPolicy; do field $name "$(helper_part $name | sed 's/..*/"&"/')"; done
     for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(helper_part $name)"; done
@@ -82,11 +84,11 @@ delete_helper_pod() {
     has_helper_pod=''
 }
 
-# The temporary pod is used only if the StatefulSet has 0 replicas, because it takes the first member's DNS name.
+# The temporary pod is used only while no pod of the StatefulSet can start, because it takes the first member's DNS name.
 find_pod() {
     local since=$SECONDS
     until find_member_pod; do
-        [ "$(statefulset_field target '{.spec.replicas}')" != 0 ] || { start_helper_pod; container=usher pod=$helper_pod; return; }
+        [[ $(started_counts target 2>/dev/null) != 0:* ]] || { start_helper_pod; container=usher pod=$helper_pod; return; }
         still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(printed_kubectl target get pods -o wide)" && since=$((SECONDS + 100))
         sleep 1
     done

@@ -30,6 +30,7 @@ kept_pods() { # REPLICAS
 prepare() {
     local file=${snapshot:-etcd-before-the-move-$(date +%Y%m%d-%H%M%S).db}
     [ -z "$snapshot" ] || [ "$file" = none ] || check_snapshot_file "$file"
+    warn_of_smaller_revision "${members:-$(statefulset_field source '{.spec.replicas}')}"
     say "  checks: etcd-usher preflight${ignored_checks:+ --ignore-checks=$ignored_checks}"
     progress "running the preflight checks"
     [ -n "$dry" ] || check || case $? in
@@ -78,10 +79,15 @@ wait_for_pod_deletion() { # QUORUM
 
 scale_site() { print_and_run_kubectl "$1" scale statefulset "$(set_of "$1")" --replicas="$2"; }
 
+start_site() { # SITE REPLICAS
+    scale_site "$1" "$2" || return
+    give_signal "$1" || fail "cannot create the ConfigMap that starts the pods of $(set_of "$1"); see kubectl's error above. $state"
+}
+
 take_step() { # STEP NUMBER MEMBER QUORUM
     case $1 in
         prepare) prepare && prepared=prepared ;;
-        scale-target) [ "$gaining" = source ] || delete_helper_pod; both_sites_run=yes; scale_site "$gaining" "$2" ;;
+        scale-target) [ "$gaining" = source ] || delete_helper_pod; both_sites_run=yes; start_site "$gaining" "$2" ;;
         scale-source) scale_site "$losing" "$2" ;;
         handover) say "  etcd-usher transfer-leader ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 usher_indented handover "$3" ;;
         retire) say "  etcd-usher remove-member ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { wait_for_pod_deletion "$4"; within_seconds 90 usher_indented retire "$3"; } ;;
@@ -92,7 +98,7 @@ take_step() { # STEP NUMBER MEMBER QUORUM
 
 next() { # prints the current state of both sites, as arguments for the agent
     local source target source_size target_size ready
-    source=$(replica_counts "$losing") && target=$(replica_counts "$gaining") || exit 3
+    source=$(started_counts "$losing") && target=$(started_counts "$gaining") || exit 3
     source_size=$(cut -d: -f2 <<<"$source")
     [ "${target%%:*}" != 0 ] || [ "${source%%:*}" = 0 ] || source_size=0 # not started yet: the annotation is from an earlier migration
     source_size=$(remember_full_size "$losing" "${source%%:*}" "$source_size" '') || exit 1
@@ -171,6 +177,7 @@ migrate_command() {
 }
 
 finish() {
+    withdraw_signal "$losing" || warn "cannot delete the ConfigMap that lets the pods of $(set_of "$losing") start. If that StatefulSet is scaled up, they join again."
     progress "comparing the data of all members"
     # At the end of a rollback, the pod that was queried so far may be the last one to terminate.
     until confirmed "$released_verify_result" verify; do

@@ -168,7 +168,7 @@ endpoints() {
         list="$list${list:+, }$scheme://$set-$number.$service.$space.svc$domain:${port:-2379}"
     done
     say "join:"
-    say "  deferStart: true   # no pod starts before \`kubectl usher migrate\` has run its checks"
+    say "  waitForMigration: true   # no pod starts before \`kubectl usher migrate\` has run its checks"
     say "  endpoints: [$list]"
 }
 

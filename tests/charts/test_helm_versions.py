@@ -79,6 +79,9 @@ def live(tmp_path):
     server.shutdown()
 
 
+WAITS = "join.waitForMigration=true,join.endpoints={http://west:2379}"
+
+
 def running(replicas, last="3"):
     """A live set: installed with `last` members, scaled by kubectl since."""
     annotations = {"meta.helm.sh/release-name": "etcd", "meta.helm.sh/release-namespace": "default", **({"etcd-usher.io/replica-count": last} if last else {})}
@@ -94,6 +97,10 @@ def running(replicas, last="3"):
     (3, "join.deferStart=true,join.endpoints={http://west:2379}", None, 0),
     (3, "join.deferStart=true,join.endpoints={http://west:2379}", running(5), 5),
     (3, "join.deferStart=true", None, 3),                        # the migration is over
+    (3, f"{WAITS},scaledBy=kubectl", None, 3),
+    (3, f"{WAITS},scaledBy=kubectl", running(0), 3),             # after `migrate --back`: a later rollback may return to this revision
+    (3, f"{WAITS},scaledBy=kubectl", running(5), 5),
+    (3, f"{WAITS},join.deferStart=true", None, 3),
     (4, "replicaCount=3", running(5), 5),
     (4, "replicaCount=4", running(5), 4),                        # somebody changed the value, and means it
     (4, "replicaCount=3", running(5, last=None), 3),             # installed before the chart wrote down its number

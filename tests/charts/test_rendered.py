@@ -566,9 +566,11 @@ def test_notes_warn_about_public_addresses(notes, values, warns):
     assert ("may be reachable from the internet" in notes("--set", values)) == warns
 
 
-def test_the_notes_of_a_migration_target_advise_no_scaling(notes):
-    text = notes("--set", "join.endpoints={http://west:2379},join.deferStart=true")
+@pytest.mark.parametrize("value, warns", [("deferStart", True), ("waitForMigration", False)])
+def test_the_notes_of_a_migration_target_advise_no_scaling(notes, value, warns):
+    text = notes("--set", f"join.endpoints={{http://west:2379}},join.{value}=true")
     assert "`kubectl usher migrate --from" in text and "scale statefulset" not in text
+    assert ("rollback to it stops all members" in text) == warns
 
 
 def test_the_first_status_command_of_the_notes_prints_the_table(notes):

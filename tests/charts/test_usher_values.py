@@ -61,10 +61,11 @@ def test_a_release_of_this_chart(person, tmp_path):
     assert len(values["join"]["endpoints"]) == 5
     assert values["join"]["endpoints"][4] == f"https://etcd-4.etcd-headless.{person.space}.svc.cluster.local:2379"
     pod_set, pod = taken(person, text, tmp_path)
-    assert pod_set["metadata"]["name"] == "etcd-b" and pod_set["spec"]["replicas"] == 0
+    assert pod_set["metadata"]["name"] == "etcd-b" and pod_set["spec"]["replicas"] == 5
+    assert {"name": "migration-signal", "configMap": {"name": "etcd-b-may-start"}} in pod["volumes"]
     assert pod_set["metadata"]["annotations"]["etcd-usher.io/from-set"] == "etcd"
     finished = charts.objects("-f", str(tmp_path / "east.yaml"), "--set-json", "join.endpoints=[]")
-    assert charts.only(finished, "StatefulSet")["spec"]["replicas"] == 5
+    assert charts.only(finished, "StatefulSet")["spec"]["replicas"] == 5 and "migration-signal" not in str(finished)
     assert {"--quota-backend-bytes=4294967296", "--heartbeat-interval=300"} <= set(flags_of(pod))
     assert "cpu: " not in text and pod["containers"][0]["resources"]["requests"]["cpu"] == "2"
 

@@ -129,6 +129,7 @@ REFUSED = [
     ("tls.peer.existingSecret=x", "tls.peer.existingSecret is set, but tls.peer.enabled is false"),
     ("tls.client.clientCertAuth=true", "tls.client.clientCertAuth needs tls.client.enabled"),
     ("auth.enabled=true", "auth.existingSecret or auth.generatePassword"),
+    ("join.waitForMigration=true,join.endpoints={http://west:2379},replicaCount=0", "join.waitForMigration needs a replicaCount above 0"),
     ("join.deferStart=true,scaledBy=helm", "join.deferStart cannot be combined with scaledBy=helm"),
     ("join.user=root", "join.user needs join.passwordSecret"),
     ("join.tlsSecret=x", "join.endpoints is empty"),

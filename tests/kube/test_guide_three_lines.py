@@ -187,7 +187,7 @@ def test_where_names_cannot_be_made(sides):
         west.lab.links[0].mend()
     assert code == 3 and said.index("--services source") < said.index("(no-cluster)"), said
     assert voters(west) == 3
-    east.lab.wait(lambda: not east.pods(), "the errand's pod is gone", 60)
+    east.lab.wait(lambda: "etcd-b-errand" not in east.pods(), "the temporary pod is gone", 60)
     person.types("names", "--from=west", "--to=east", "--remove")
     assert not ours(east) and not ours(west)
 
@@ -229,6 +229,7 @@ def test_the_plan_and_the_way_back(sides):
     writer = east.write([west])
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
     install_target(walk)
+    east.lab.wait(lambda: len(east.pods()) == 3, "the target has its waiting pods", 60)
     before, ids = objects(west, east), west.ids()
     plan = walk.run("Preview the remaining steps")
     assert scalings(plan) == [("east", "3"), ("west", "2"), ("west", "1"), ("west", "0")]

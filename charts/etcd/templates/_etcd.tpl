@@ -160,6 +160,9 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- if and $v.join.deferStart (eq $v.scaledBy "helm") }}
 {{- $problems = append $problems "join.deferStart cannot be combined with scaledBy=helm: `kubectl usher migrate` sets the number of members" }}
 {{- end }}
+{{- if and (include "etcd.migrationSignal" .) (not (int $v.replicaCount)) }}
+{{- $problems = append $problems "join.waitForMigration needs a replicaCount above 0: set it to the number of members that the target will have" }}
+{{- end }}
 {{- if and $v.join.user (not $v.join.passwordSecret) }}
 {{- $problems = append $problems "join.user needs join.passwordSecret" }}
 {{- end }}

@@ -23,9 +23,15 @@ label. */}}
 {{- .Values.scaledBy | default (ternary "" "kubectl" (not .Values.join.deferStart)) | default (ternary "both" "helm" (regexMatch "^v?([4-9]|[1-9][0-9])[.]" .Capabilities.HelmVersion.Version)) -}}
 {{- end }}
 
+{{- /* The ConfigMap without which the pods of a migration's target cannot start; empty if they do not wait. `kubectl usher migrate` creates it. */}}
+{{- define "etcd.migrationSignal" -}}
+{{- if and .Values.join.waitForMigration .Values.join.endpoints }}{{ include "etcd.fullname" . }}-may-start{{ end -}}
+{{- end }}
+
 {{- /* The replica count. Helm 4 uses server-side apply, where kubectl owns a count that it has set, and a different one
 would fail the upgrade. So the live StatefulSet's count is reused, unless the user changed `replicaCount` since the last
-upgrade. Without cluster access there is no live count. */}}
+upgrade. Without cluster access there is no live count. A waiting target never renders fewer than `replicaCount`: a later
+rollback to that revision would stop members. */}}
 {{- define "etcd.replicas" -}}
 {{- $by := include "etcd.scaledBy" . -}}
 {{- $count := int .Values.replicaCount -}}
@@ -38,6 +44,7 @@ upgrade. Without cluster access there is no live count. */}}
 {{- else if and $.Values.join.deferStart $.Values.join.endpoints }}{{ $count = 0 }}{{ end -}}
 {{- end -}}
 {{- end -}}
+{{- if include "etcd.migrationSignal" . }}{{ $count = max $count .Values.replicaCount }}{{ end -}}
 {{- $count -}}
 {{- end }}
 

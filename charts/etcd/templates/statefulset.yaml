@@ -8,8 +8,11 @@ spec:
   replicas: {{ include "etcd.replicas" . }}
   serviceName: {{ include "etcd.headless" . }}
   podManagementPolicy: {{ .Values.podManagementPolicy }}
-  {{- with .Values.updateStrategy }}
-  updateStrategy: {{- toYaml . | nindent 4 }}
+  {{- if include "etcd.migrationSignal" . }}
+  # Helm does not wait for the pods of such a StatefulSet, and no upgrade or rollback restarts a member during the migration.
+  updateStrategy: {type: OnDelete}
+  {{- else if .Values.updateStrategy }}
+  updateStrategy: {{- toYaml .Values.updateStrategy | nindent 4 }}
   {{- end }}
   {{- if .Values.minReadySeconds }}
   minReadySeconds: {{ int .Values.minReadySeconds }}
@@ -147,6 +150,9 @@ spec:
             {{- if .Values.tls.peer.enabled }}
             - {name: peer-tls, mountPath: /etc/etcd/tls/peer, readOnly: true}
             {{- end }}
+            {{- if include "etcd.migrationSignal" . }}
+            - {name: migration-signal, mountPath: /etc/etcd/migration, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- tpl (toYaml .) $ | nindent 12 }}
             {{- end }}
@@ -167,6 +173,10 @@ spec:
         {{- if .Values.tls.peer.enabled }}
         - name: peer-tls
           secret: {secretName: {{ tpl (include "etcd.peerSecret" .) . | quote }}, defaultMode: 0440}
+        {{- end }}
+        {{- with include "etcd.migrationSignal" . }}
+        - name: migration-signal
+          configMap: {name: {{ . }}}
         {{- end }}
         {{- with .Values.join.tlsSecret }}
         - name: join-tls
