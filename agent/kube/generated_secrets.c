@@ -9,12 +9,18 @@
 #include "usher/util/log.h"
 #include "usher/util/pki.h"
 
-enum { PASSWORD_BYTES = 24, SERVER = 0, PEER, LEAVES };
+enum { PASSWORD_BYTES = 24, JWT_KEY_BYTES = 32 /* RFC 7518's minimum for HS256 */, SERVER = 0, PEER, LEAVES };
+
+/* A Secret with one random value, in hexadecimal. */
+static const struct random_kind {
+    const char *key, *noun;
+    size_t bytes; /* at most JWT_KEY_BYTES */
+} password_kind = {"password", "password", PASSWORD_BYTES}, jwt_kind = {"jwt.key", "JWT key", JWT_KEY_BYTES};
 
 struct run {
     struct kube_client *client;
     const struct secrets_settings *settings;
-    struct kube_data inventory, password, ca, leaves[LEAVES];
+    struct kube_data inventory, password, jwt, ca, leaves[LEAVES];
     struct pki_pair signer, leaf;
     char bundle[PKI_PEM_BYTES], leaf_bundle[PKI_PEM_BYTES]; /* ca.crt of the CA's Secret, and of a certificate's */
     char listed[PKI_PEM_BYTES];                             /* a value of the inventory */
@@ -57,46 +63,49 @@ static bool refuse_untrusted(const struct run *run, struct usher_error *err)
     return refuse(err);
 }
 
-static bool create_password(struct run *run, struct usher_error *err)
+static bool create_random(const struct run *run, const struct random_kind *kind, struct kube_data *secret,
+                          struct usher_error *err)
 {
-    unsigned char random[PASSWORD_BYTES];
-    char text[2 * PASSWORD_BYTES + 1];
+    unsigned char random[JWT_KEY_BYTES];
+    char text[2 * JWT_KEY_BYTES + 1];
     bool is_created;
 
     if (RAND_priv_bytes(random, sizeof random) != 1 ||
-        OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, random, sizeof random, '\0') != 1)
-        return usher_error_set(err, "cannot generate a password: the random number generator failed");
-    is_created =
-        kube_data_put(&run->password, "password", text, err) && kube_data_write(run->client, &run->password, err);
+        OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, random, kind->bytes, '\0') != 1)
+        return usher_error_set(err, "cannot generate a %s: the random number generator failed", kind->noun);
+    is_created = kube_data_put(secret, kind->key, text, err) && kube_data_write(run->client, secret, err);
     OPENSSL_cleanse(random, sizeof random);
     OPENSSL_cleanse(text, sizeof text);
     if (is_created)
-        log_info("created the Secret %s with a new password", run->password.name);
+        log_info("created the Secret %s with a new %s", secret->name, kind->noun);
     return is_created;
 }
 
-static enum secret_action decide_password(const struct run *run)
+static enum secret_action decide_random(const struct run *run, const struct random_kind *kind,
+                                        const struct kube_data *secret)
 {
     return secret_decide(&(struct secret_facts){.kind = SECRET_PASSWORD,
-                                                .exists = run->password.exists,
-                                                .is_listed = kube_data_has(&run->inventory, run->password.name),
-                                                .is_complete = kube_data_has(&run->password, "password")});
+                                                .exists = secret->exists,
+                                                .is_listed = kube_data_has(&run->inventory, secret->name),
+                                                .is_complete = kube_data_has(secret, kind->key)});
 }
 
-static bool ensure_password(struct run *run, struct usher_error *err)
+static bool ensure_random(struct run *run, const struct random_kind *kind, const char *name, struct kube_data *secret,
+                          struct usher_error *err)
 {
-    struct kube_data *secret = &run->password;
     enum secret_action action;
 
-    if (!kube_data_read(run->client, KUBE_SECRET, run->settings->password_secret, secret, err))
+    if (name[0] == '\0')
+        return true;
+    if (!kube_data_read(run->client, KUBE_SECRET, name, secret, err))
         return false;
-    if (decide_password(run) == SECRET_CREATE && !create_password(run, err))
+    if (decide_random(run, kind, secret) == SECRET_CREATE && !create_random(run, kind, secret, err))
         return false;
-    action = decide_password(run); /* a new Secret is checked as the API server stored it */
+    action = decide_random(run, kind, secret); /* a new Secret is checked as the API server stored it */
     if (action == SECRET_REFUSE_DELETED)
         return refuse_deleted(run, secret, err);
     if (action == SECRET_REFUSE_INCOMPLETE) {
-        usher_error_set(err, "the Secret %s has no key `password`", secret->name);
+        usher_error_set(err, "the Secret %s has no key `%s`", secret->name, kind->key);
         usher_error_next(err, "add that key, or use another Secret");
         return refuse(err);
     }
@@ -252,9 +261,11 @@ bool generated_secrets_ensure(struct kube_client *client, const struct secrets_s
     run->settings = settings;
     is_done = kube_data_read(client, KUBE_CONFIG_MAP, settings->inventory, &run->inventory, err) &&
               (settings->ca_secret[0] == '\0' || ensure_certificates(run, err)) &&
-              (settings->password_secret[0] == '\0' || ensure_password(run, err));
+              ensure_random(run, &password_kind, settings->password_secret, &run->password, err) &&
+              ensure_random(run, &jwt_kind, settings->jwt_secret, &run->jwt, err);
     kube_data_done(&run->inventory);
     kube_data_done(&run->password);
+    kube_data_done(&run->jwt);
     kube_data_done(&run->ca);
     for (size_t i = 0; i < LEAVES; i++)
         kube_data_done(&run->leaves[i]);

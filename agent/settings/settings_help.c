@@ -47,6 +47,7 @@ static const struct flag_help {
     {"reach", "only check whether these URLs are reachable from here"},
     {"inventory", "ConfigMap that lists the Secrets that must never be regenerated"},
     {"password-secret", "Secret for the generated password"},
+    {"jwt-secret", "Secret for the generated key with which etcd signs JWTs"},
     {"ca-secret", "Secret for the CA that signs the certificates"},
     {"server-secret", "Secret for the certificate of the client port"},
     {"peer-secret", "Secret for the certificate of the peer port"},

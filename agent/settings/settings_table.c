@@ -354,6 +354,7 @@ const struct setting settings_table[] = {
     {"pod-uid", {"POD_UID"}, TEXT(pod_uid), NULL, "UID", FOR_AGENT},
     {"inventory", {NULL}, TEXT(secrets.inventory), NULL, "NAME", FOR_SECRETS},
     {"password-secret", {NULL}, TEXT(secrets.password_secret), NULL, "NAME", FOR_SECRETS},
+    {"jwt-secret", {NULL}, TEXT(secrets.jwt_secret), NULL, "NAME", FOR_SECRETS},
     {"ca-secret", {NULL}, TEXT(secrets.ca_secret), NULL, "NAME", FOR_SECRETS},
     {"server-secret", {NULL}, TEXT(secrets.server_secret), NULL, "NAME", FOR_SECRETS},
     {"peer-secret", {NULL}, TEXT(secrets.peer_secret), NULL, "NAME", FOR_SECRETS},

@@ -8,6 +8,7 @@ auth:
   enabled: true
   generatePassword: true
   autoEnable: true
+  jwt: {enabled: auto}   # JWT for a new release; `helm upgrade` keeps the current tokens. Under Argo CD, set true or false
 etcdctlEnv: true
 
 autoCompaction: {mode: periodic, retention: 1h}

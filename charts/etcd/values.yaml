@@ -435,6 +435,13 @@ auth:
   existingSecret: ""
   # Key of the password in that Secret
   existingSecretKey: password
+  jwt:
+    # With `auth.enabled`: etcd issues JWTs, which every member accepts, instead of simple tokens. `auto`: a new release gets JWTs, and `helm upgrade` keeps the current kind. Under Argo CD, set true or false
+    enabled: false
+    # Secret with the signing key (HS256) in `jwt.key`. Empty: create a Secret with a random key
+    existingSecret: ""
+    # Lifetime of a token, in minutes or hours
+    ttl: 5m
 
 metrics:
   # Serve etcd's metrics on a separate port, without TLS. The agent's metrics are always served, on `ports.usher`

@@ -7,7 +7,7 @@ usage: kubectl usher values --from CONTEXT [--to CONTEXT] [-n NAMESPACE] [FLAGS]
 
 Reads the source of a migration, and prints values of charts/etcd for the target. Changes nothing,
 and reads no Secret. Comments in the output list what is left to do, with the commands that copy
-the CA and the password to the target.
+the CA, the password and the JWT key to the target.
 
 examples:
   kubectl usher values --from west -n prod >east.yaml
@@ -122,6 +122,7 @@ typed_values() {
         say "quotaBackendBytes: $(quoted "$quota")"
         typed_flags="$typed_flags quota-backend-bytes"
     fi
+    ! has_chart_jwt || typed_flags="$typed_flags auth-token"
     case $'\n'$(value_part env) in *$'\nETCDCTL_CACERT='* | *$'\nETCDCTL_USER='*) say "etcdctlEnv: true" ;; esac
 }
 

@@ -77,6 +77,17 @@ certificates() {
     say "$values" | grep '^#'
 }
 
+# Members with another key, or with simple tokens, would reject the source's tokens.
+jwt_values() { # appends to the caller's `more`
+    local secret
+    [ -n "$is_chart" ] || return 0
+    has_chart_jwt || { more="$more, jwt: {enabled: false}"; return 0; }
+    secret=$(secret_of /etc/etcd/jwt/jwt.key)
+    to_run "before you install the target, copy the source's JWT key" "$(copy_secret_command "$secret" "$new-jwt")"
+    more="$more, jwt: {enabled: true, existingSecret: $new-jwt, ttl: $(setting auth-token | sed 's/.*ttl=//')}"
+}
+has_chart_jwt() { [ -n "$is_chart" ] && [[ $(setting auth-token) == jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl=* ]]; }
+
 # A generated password becomes an existingSecret: if the copy is forgotten, the pods wait instead of starting with a different password.
 password() {
     local secret key file user=root more=''
@@ -97,5 +108,6 @@ password() {
         say "#   $(copy_secret_command "$secret" "$secret")"
     fi
     [ "$(agent_setting ENABLE_AUTH)" != true ] || more=', autoEnable: true'
+    jwt_values
     say "auth: {enabled: true, user: ${user:-root}, existingSecret: $secret, existingSecretKey: $key$more}"
 }

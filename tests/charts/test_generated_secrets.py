@@ -74,6 +74,7 @@ def test_concurrent_and_repeated_runs_create_one_ca(job):
         job.verify(secrets[name], "etcd-7.etcd-headless.{}.svc.cluster.local")
         assert secrets[name]["ca.crt"] == secrets["etcd-ca"]["tls.crt"]
     assert len(secrets["etcd-auth"]["password"]) == 48 and secrets["etcd-auth"]["password"] not in said
+    assert len(bytes.fromhex(secrets["etcd-jwt"]["jwt.key"])) == 32 and secrets["etcd-jwt"]["jwt.key"] not in said
     assert job.run().count("is up to date") == 2 and job.secrets() == secrets
 
 
@@ -94,7 +95,7 @@ def test_certificates_are_renewed_and_nothing_else(job):
     assert "neither a DNS name nor an IP address" in job.run("--hosts=https://etcd", code=1) and job.secrets() == after
 
 
-@pytest.mark.parametrize("deleted", [["etcd-auth"], ["etcd-ca"], ["etcd-ca", *LEAVES]], ids=["password", "ca", "all-certificates"])
+@pytest.mark.parametrize("deleted", [["etcd-auth"], ["etcd-jwt"], ["etcd-ca"], ["etcd-ca", *LEAVES]], ids=["password", "jwt", "ca", "all-certificates"])
 def test_a_deleted_password_or_ca_is_not_replaced(job, deleted):
     job.run()
     job.kubectl("delete", "secret", *deleted)

@@ -20,7 +20,7 @@ GROUPS = {"v1": {"secrets": "Secret", "services": "Service", "pods": "Pod", "per
           "apps/v1": {"statefulsets": "StatefulSet"}, "batch/v1": {"cronjobs": "CronJob"}, "networking.k8s.io/v1": {"networkpolicies": "NetworkPolicy"}}
 KINDS = {plural: kind for kinds in GROUPS.values() for plural, kind in kinds.items()}
 SECRETS = {"etcd-ca": ("kubernetes.io/tls", {"tls.crt": "the CA", "tls.key": "the key of the CA", "ca.crt": "the bundle"}),
-           "etcd-auth": ("Opaque", {"password": "the password"})}
+           "etcd-auth": ("Opaque", {"password": "the password"}), "etcd-jwt": ("Opaque", {"jwt.key": "the key"})}
 
 
 class Api(BaseHTTPRequestHandler):
@@ -152,17 +152,27 @@ def test_the_printed_commands_copy_the_secrets_and_open_the_source(sites):
     sites.install_source()
     target = sites.values("--to", "east", "--to-namespace", "other", "--peer-cidrs", "10.0.0.0/8")
     assert not [path for path in sites.west.paths if "/secrets" in path] and not sites.east.paths
-    assert len(sites.run_printed_commands()) == 3
+    assert len(sites.run_printed_commands()) == 4
     for source, (kind, data) in SECRETS.items():
         name = source.replace("etcd", "etcd-b")
         assert charts.only(sites.east.objects, "Secret", name) == {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": "other"},
                                                                    "type": kind, "data": encoded(data)}
     job = job_settings(target)
     mounted = {volume["secret"]["secretName"] for volume in charts.pod_of(target)["volumes"] if "secret" in volume}
-    assert mounted == {"etcd-b-auth", job["server-secret"], job["peer-secret"]} and "etcd.other.svc.cluster.local" in job["hosts"].split(",")
+    assert mounted == {"etcd-b-auth", "etcd-b-jwt", job["server-secret"], job["peer-secret"]} and "etcd.other.svc.cluster.local" in job["hosts"].split(",")
     policy = charts.only(sites.west.objects, "NetworkPolicy", "etcd-migration")["spec"]
     assert policy["podSelector"] == charts.only(sites.source, "NetworkPolicy")["spec"]["podSelector"]
     assert policy["ingress"] == [{"from": [{"ipBlock": {"cidr": "10.0.0.0/8"}}], "ports": [{"port": 2379}, {"port": 2380}, {"port": 2383}]}]
+
+
+@pytest.mark.parametrize("values, flags", [
+    ("auth.jwt.enabled=false", []), ("auth.jwt.ttl=2h", ["--auth-token=jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl=2h"])])
+def test_the_target_has_the_tokens_of_the_source(sites, values, flags):
+    sites.install_source("--set", values)
+    for target in (sites.values("--to", "east"), sites.target("-f", PRODUCTION)):
+        assert [word for word in charts.containers_of(charts.pod_of(target))["etcd"]["command"] if "auth-token" in word] == flags
+        assert "jwt-secret" not in job_settings(target)
+    assert "auth-token" not in sites.warnings
 
 
 def test_within_one_namespace(sites):

@@ -38,6 +38,9 @@
 - --{{ include "etcd.skipSanFlag" . }}
 {{- end }}
 {{- end }}
+{{- if include "etcd.usesJwt" . }}
+- {{ include "etcd.jwtFlag" . }}
+{{- end }}
 {{- range $flag, $value := include "etcd.typedFlags" . | fromYaml }}
 - --{{ $flag }}={{ $value }}
 {{- end }}
@@ -151,6 +154,7 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- if and (include "etcd.generatesPassword" .) (ne $v.auth.existingSecretKey "password") }}
 {{- $problems = append $problems "auth.generatePassword writes the key `password`: leave auth.existingSecretKey at its default" }}
 {{- end }}
+{{- $problems = concat $problems (include "etcd.jwtProblems" . | splitList "\n" | compact) }}
 {{- if and $v.auth.enabled (include "etcd.enablesAuthTooEarly" .) }}
 {{- $problems = append $problems "auth.autoEnable would enable authentication before every running pod has the password. First upgrade with auth.autoEnable=false, and wait for the rollout (docs/tls.md, \"Enable authentication\")" }}
 {{- end }}

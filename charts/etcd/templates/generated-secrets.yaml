@@ -3,6 +3,9 @@
 {{- if include "etcd.generatesPassword" . }}
 - --password-secret={{ include "etcd.authSecret" . }}
 {{- end }}
+{{- if include "etcd.generatesJwtKey" . }}
+- --jwt-secret={{ include "etcd.jwtSecret" . }}
+{{- end }}
 {{- $certificates := include "etcd.generatedCertificates" . | fromYaml }}
 {{- range $which, $secret := $certificates }}
 - --{{ $which }}-secret={{ $secret }}
@@ -61,6 +64,7 @@ template:
 {{- $createdOnce := list }}
 {{- if $certificates }}{{ $createdOnce = append $createdOnce (printf "%s-ca" (include "etcd.fullname" .)) }}{{ end }}
 {{- if include "etcd.generatesPassword" . }}{{ $createdOnce = append $createdOnce (include "etcd.authSecret" .) }}{{ end }}
+{{- if include "etcd.generatesJwtKey" . }}{{ $createdOnce = append $createdOnce (include "etcd.jwtSecret" .) }}{{ end }}
 {{- $job := include "etcd.secretsJob" . }}
 apiVersion: v1
 kind: ServiceAccount

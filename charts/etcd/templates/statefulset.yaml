@@ -153,6 +153,9 @@ spec:
             {{- if include "etcd.migrationSignal" . }}
             - {name: migration-signal, mountPath: /etc/etcd/migration, readOnly: true}
             {{- end }}
+            {{- if include "etcd.usesJwt" . }}
+            - {name: jwt-key, mountPath: /etc/etcd/jwt, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- tpl (toYaml .) $ | nindent 12 }}
             {{- end }}
@@ -177,6 +180,10 @@ spec:
         {{- with include "etcd.migrationSignal" . }}
         - name: migration-signal
           configMap: {name: {{ . }}}
+        {{- end }}
+        {{- if include "etcd.usesJwt" . }}
+        - name: jwt-key
+          secret: {secretName: {{ include "etcd.jwtSecret" . | quote }}, defaultMode: 0440, items: [{key: jwt.key, path: jwt.key}]}
         {{- end }}
         {{- with .Values.join.tlsSecret }}
         - name: join-tls

@@ -80,7 +80,7 @@ struct restore_settings {
 /* Settings of `etcd-usher secrets`: names of objects in the pod's namespace; "" = not wanted. */
 struct secrets_settings {
     char inventory[NAME_BYTES], password_secret[NAME_BYTES], ca_secret[NAME_BYTES], server_secret[NAME_BYTES],
-        peer_secret[NAME_BYTES];
+        peer_secret[NAME_BYTES], jwt_secret[NAME_BYTES];
     char hosts[4 * SETTING_TEXT_BYTES]; /* unparsed */
 };
 

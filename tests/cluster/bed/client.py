@@ -20,7 +20,8 @@ def call(address, path, body=None, timeout=5.0):
     try:
         return post(address, path, body, timeout)
     except RuntimeError as error:
-        if not ROOT_PASSWORD or not any(text in str(error) for text in ("invalid auth token", "user name is empty", "permission denied")):
+        if not ROOT_PASSWORD or not any(text in str(error) for text in ("invalid auth token", "user name is empty", "permission denied",
+                                                                        "revision of auth store is old")):
             raise
     HEADERS_OF.pop(address, None)
     HEADERS_OF[address] = {"Authorization": post(address, "/v3/auth/authenticate", {"name": "root", "password": ROOT_PASSWORD[0]}, timeout)["token"]}

@@ -4,13 +4,13 @@
 
 #include <stdbool.h>
 
-enum secret_kind { SECRET_PASSWORD = 0, SECRET_CA, SECRET_CERTIFICATE };
+enum secret_kind { SECRET_PASSWORD = 0 /* also the JWT key */, SECRET_CA, SECRET_CERTIFICATE };
 
 struct secret_facts {
     enum secret_kind kind;
     bool exists;
     bool is_listed;        /* password, CA: the inventory ConfigMap lists it, so it was in use before */
-    bool is_complete;      /* password: it has the key `password`; CA: its ca.crt contains its own certificate */
+    bool is_complete;      /* password: it has the expected key; CA: its ca.crt contains its own certificate */
     bool has_certificates; /* CA: the server's or the peer's Secret exists */
     /* CA, certificate: the signing CA is in the ca.crt that running members may have read, or no ca.crt exists */
     bool is_signer_trusted;

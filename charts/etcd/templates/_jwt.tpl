@@ -1,0 +1,42 @@
+{{- /* `auth.jwt`, which is missing after `helm upgrade --reuse-values` from an older chart. */}}
+{{- define "etcd.jwtMode" -}}{{ if .Values.auth.enabled }}{{ dig "jwt" "enabled" false .Values.auth }}{{ end }}{{- end }}
+{{- define "etcd.ownJwtSecret" -}}{{ tpl (dig "jwt" "existingSecret" "" .Values.auth) . }}{{- end }}
+{{- define "etcd.jwtSecret" -}}{{ include "etcd.ownJwtSecret" . | default (printf "%s-jwt" (include "etcd.fullname" .)) }}{{- end }}
+
+{{- /* The pod spec of the running release, as JSON; empty if there is none, or without `lookup`. The first pod stands in for a StatefulSet that was
+deleted with --cascade=orphan. */}}
+{{- define "etcd.runningPodSpec" -}}
+{{- $name := include "etcd.fullname" . }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}{{ toJson .spec.template.spec }}
+{{- else }}
+{{- with lookup "v1" "Pod" .Release.Namespace (printf "%s-%d" $name (int .Values.ordinals.start)) }}{{ toJson .spec }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* True if the chart configures JWT. With `auto`, a running release keeps its kind of tokens. */}}
+{{- define "etcd.usesJwt" -}}
+{{- $mode := include "etcd.jwtMode" . }}
+{{- if eq $mode "true" }}true
+{{- else if and (eq $mode "auto") (not (include "etcd.setsFlag" (list . "auth-token"))) }}
+{{- $running := include "etcd.runningPodSpec" . }}
+{{- if or (not $running) (contains "priv-key=/etc/etcd/jwt/jwt.key" $running) }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{- define "etcd.generatesJwtKey" -}}{{ if and (include "etcd.usesJwt" .) (not (include "etcd.ownJwtSecret" .)) }}true{{ end }}{{- end }}
+
+{{- /* Only the members verify tokens, and all of them sign, so a key pair would gain nothing over HS256. */}}
+{{- define "etcd.jwtFlag" -}}
+--auth-token=jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl={{ dig "jwt" "ttl" "5m" .Values.auth }}
+{{- end }}
+
+{{- /* One line for each problem. */}}
+{{- define "etcd.jwtProblems" -}}
+{{- $mode := include "etcd.jwtMode" . }}
+{{- if and (eq $mode "true") (include "etcd.setsFlag" (list . "auth-token")) }}
+--auth-token is set by auth.jwt.enabled, and also in extraArgs or extraEnv: remove one of the two
+{{- end }}
+{{- if and (eq $mode "auto") .Values.join.endpoints (include "etcd.generatesJwtKey" .) (not (include "etcd.runningPodSpec" .)) }}
+auth.jwt.enabled is auto, but the chart cannot tell which tokens the cluster of join.endpoints uses. For simple tokens, set auth.jwt.enabled=false. For JWT, set auth.jwt.existingSecret to a copy of its key (docs/security.md, "JWT tokens")
+{{- end }}
+{{- end }}
