@@ -101,6 +101,17 @@ const struct command command_table[] = {
      .examples = "etcd-usher enable-auth --user=root --password-file=/etc/etcd/password",
      .settings = SETTINGS_FOR_CHECK_AUTH,
      .flags = "local-endpoint"},
+    {.name = "change-password",
+     .group = manage,
+     .summary = "change the password of the agent's etcd user",
+     .description = "Give --user the password in --password-file, through the local etcd. The old password must be in "
+                    "a file of the same name with the suffix .previous, which agents try when etcd rejects the new "
+                    "one. First give every agent both files. If etcd accepts the new password already, nothing "
+                    "changes.",
+     .usage = "[FLAGS]",
+     .examples = "etcd-usher change-password --user=root --password-file=/etc/etcd/password",
+     .settings = SETTINGS_FOR_CHECK_AUTH,
+     .flags = "local-endpoint"},
     {.name = "leave",
      .group = manage,
      .summary = "remove this pod's member from the cluster",
@@ -276,12 +287,12 @@ const struct command command_table[] = {
     {.name = "secrets",
      .group = internal,
      .summary = "create the password and certificate Secrets, and renew the certificates",
-     .description = "Create the Secrets for etcd's root password, CA and certificates, and renew certificates that "
-                    "expire soon. The chart runs it as a Job and a CronJob.",
+     .description = "Create the Secrets for etcd's root password, JWT key, CA and certificates, and renew "
+                    "certificates that expire soon. The chart runs it as a Job and a CronJob.",
      .usage = "[FLAGS]",
      .examples = "etcd-usher secrets --inventory=etcd-secrets --password-secret=etcd-root",
      .settings = SETTINGS_FOR_SECRETS,
-     .flags = "inventory password-secret ca-secret server-secret peer-secret hosts"},
+     .flags = "inventory password-secret jwt-secret ca-secret server-secret peer-secret hosts"},
     {.name = "migrate",
      .alias = "move",
      .group = internal,

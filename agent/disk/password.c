@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <jansson.h>
 #include <openssl/crypto.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -57,10 +58,26 @@ bool password_forms_read(const struct tls_settings *settings, struct password_fo
     return is_read;
 }
 
+bool password_logins_read(const struct tls_settings *settings, struct password_forms *out, struct usher_error *err)
+{
+    struct tls_settings previous = {0};
+    struct password_forms forms;
+    int length = snprintf(previous.password_file, PATH_BYTES, "%s.previous", settings->password_file);
+
+    if (!password_forms_read(settings, out, err))
+        return false;
+    if (settings->password_file[0] != '\0' && length < PATH_BYTES && password_forms_read(&previous, &forms, NULL)) {
+        memcpy(&out->form[out->count], forms.form, forms.count * NAME_BYTES);
+        out->count += forms.count;
+    }
+    OPENSSL_cleanse(&forms, sizeof forms);
+    return true;
+}
+
 bool password_read(const struct tls_settings *settings, size_t form, char out[NAME_BYTES], struct usher_error *err)
 {
     struct password_forms forms;
-    bool is_read = password_forms_read(settings, &forms, err);
+    bool is_read = password_logins_read(settings, &forms, err);
 
     if (is_read)
         memcpy(out, forms.form[form % forms.count], NAME_BYTES);

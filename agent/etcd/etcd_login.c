@@ -13,7 +13,7 @@
 enum { LOGIN_MS = 30 * 1000, LOGIN_EVERY_MS = 5000, ROLES_EVERY_MS = 30 * 1000 };
 enum { LOGIN_SHARE = 10, CONNECT_WAIT_MS = 1000 };
 
-static char *authenticate_body(const struct tls_settings *settings, size_t form, struct usher_error *err)
+char *etcd_credentials_body(const struct tls_settings *settings, size_t form, struct usher_error *err)
 {
     char password[NAME_BYTES];
     char *body = NULL;
@@ -22,6 +22,8 @@ static char *authenticate_body(const struct tls_settings *settings, size_t form,
         json_t *root = json_pack("{s:s, s:s}", "name", settings->user, "password", password);
         body = root == NULL ? NULL : json_dumps(root, JSON_COMPACT);
         json_decref(root);
+        if (body == NULL)
+            usher_error_set(err, "the user name is not UTF-8");
     }
     OPENSSL_cleanse(password, sizeof password);
     return body;
@@ -75,7 +77,8 @@ static bool try_next_address(struct etcd_client *client)
         char *address = login->addresses[login->next++];
         const struct tls_settings *credentials = credentials_for(client, address);
         struct usher_error err = {.text = "out of memory"};
-        char *body = credentials->user[0] != '\0' ? authenticate_body(credentials, login->password_form, &err) : NULL;
+        char *body =
+            credentials->user[0] != '\0' ? etcd_credentials_body(credentials, login->password_form, &err) : NULL;
         const struct etcd_request request = {.path = "/v3/auth/authenticate", .body = body, .is_anonymous = true};
         if (body == NULL) {
             if (credentials->user[0] != '\0') {
@@ -152,18 +155,17 @@ static int64_t work_ms_of(const struct etcd_login *login, const struct http_repl
     return is_work ? reply->took_ms : 0;
 }
 
-/* After etcd has rejected the password, repeats the login once if the password has another form. */
+/* After etcd has rejected the password, repeats the login with each other form, and with the previous password. */
 static bool try_other_form(struct etcd_client *client, const char *address)
 {
     struct etcd_login *login = &client->login;
     struct password_forms forms;
-    bool has_other = password_forms_read(credentials_for(client, address), &forms, NULL) && forms.count > 1;
+    size_t count = password_logins_read(credentials_for(client, address), &forms, NULL) ? forms.count : 0;
 
     OPENSSL_cleanse(&forms, sizeof forms);
-    if (!has_other || login->has_switched_form)
+    if (++login->rejected_forms >= count)
         return false;
-    login->has_switched_form = true;
-    login->password_form ^= 1;
+    login->password_form = (login->password_form + 1) % count;
     for (login->next = 0; login->addresses[login->next] != address;)
         login->next++;
     return try_next_address(client);
@@ -233,8 +235,8 @@ static bool begin_login(struct etcd_client *client, const char *const *addresses
 {
     struct etcd_login *login = &client->login;
 
-    login->address_count = login->next = 0;
-    login->has_new_token = login->was_sent = login->has_switched_form = false;
+    login->address_count = login->next = login->rejected_forms = 0;
+    login->has_new_token = login->was_sent = false;
     login->work_ms = 0;
     login->was_asked_for = login->rejected_by[0] != '\0';
     if (login->was_asked_for)

@@ -122,6 +122,31 @@ static void a_file_gives_the_password_that_an_editor_shows(void **state)
     }
 }
 
+static void the_previous_password_counts_only_for_logins(void **state)
+{
+    const struct tls_settings *settings = login_with_file(state, BYTES("new"));
+    char previous[PATH_BYTES + 16], users[PASSWORD_USERS_BYTES];
+    struct password_forms forms;
+
+    snprintf(previous, sizeof previous, "%.*s.previous", PATH_BYTES, settings->password_file);
+    scratch_write(previous, BYTES(""));
+    assert_true(password_logins_read(settings, &forms, NULL));
+    assert_int_equal(forms.count, 1);
+
+    scratch_write(previous, BYTES(MARK "old"));
+    assert_true(password_logins_read(settings, &forms, NULL));
+    assert_int_equal(forms.count, 3);
+    assert_string_equal(forms.form[0], "new");
+    assert_string_equal(forms.form[1], "old");
+    assert_string_equal(forms.form[2], MARK "old");
+
+    write_snapshot(state, "root", NAME HASH ROLE);
+    assert_int_equal(password_matches_snapshot(settings, path), TRI_NO);
+    assert_true(password_reset_in_snapshot(settings, path, users, NULL));
+    assert_string_equal(users, "root");
+    assert_int_equal(remove(previous), 0);
+}
+
 /* Clients that read the same Secret byte for byte must still be able to log in after a restore. */
 static void a_stored_password_with_a_mark_is_accepted_and_kept(void **state)
 {
@@ -195,6 +220,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_password_is_checked, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(a_file_gives_the_password_that_an_editor_shows, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_previous_password_counts_only_for_logins, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(a_stored_password_with_a_mark_is_accepted_and_kept, scratch_make,
                                         scratch_remove),
         cmocka_unit_test_setup_teardown(a_reset_renews_the_checksum_and_is_repeatable, scratch_make, scratch_remove),

@@ -8,21 +8,27 @@
  * both. For --password-file, form 0 is the first line as an editor shows it, and form 1 has its exact bytes. For a
  * variable, form 0 has the exact bytes, as etcdctl sends them, and form 1 has no mark and no line ending. */
 struct password_forms {
-    char form[2][NAME_BYTES];
-    size_t count; /* 1 if the forms are equal, or if form 1 cannot be a password */
+    char form[4][NAME_BYTES]; /* only password_logins_read() uses more than two */
+    size_t count;             /* form 1 does not count if it equals form 0, or cannot be a password */
 };
 
 /* Cleanse `out` later, also after a failure. */
 USHER_MUST_CHECK bool password_forms_read(const struct tls_settings *settings, struct password_forms *out,
                                           struct usher_error *err);
-/* Reads one form, or form 0 if there is no other. Cleanse `out` later. */
+/* The passwords that a login tries: the forms above, and then those of the file PASSWORD-FILE.previous, if it is
+ * usable. That file keeps the agent logged in while the password is being changed. Cleanse `out` later, also after a
+ * failure. */
+USHER_MUST_CHECK bool password_logins_read(const struct tls_settings *settings, struct password_forms *out,
+                                           struct usher_error *err);
+/* Reads one of those passwords; `form` wraps around. Cleanse `out` later. */
 USHER_MUST_CHECK bool password_read(const struct tls_settings *settings, size_t form, char out[NAME_BYTES],
                                     struct usher_error *err);
 /* Completes the sentence "the password ..." if it has characters that its author may not have intended; else NULL. */
 const char *password_oddity(const struct tls_settings *settings);
 
 /* Checks whether an etcd restored from the snapshot at `path` would accept the agent's user and password. Returns
- * TRI_UNKNOWN if the agent has no password, or the user's entry cannot be read. Costs one bcrypt hash, about 60 ms. */
+ * TRI_UNKNOWN if the agent has no password, or the user's entry cannot be read. Costs one bcrypt hash, about 60 ms.
+ * The previous password does not count, because a restore would silently undo the change. */
 enum tri password_matches_snapshot(const struct tls_settings *settings, const char *path);
 
 enum { PASSWORD_USERS_BYTES = NAME_BYTES + 16 };

@@ -26,7 +26,7 @@ struct etcd_login {
     bool was_sent;             /* the current or most recent login has reached a server */
     bool was_asked_for;        /* it began because a member had rejected a call for its token */
     bool has_bad_credentials;  /* etcd rejected the password, or it cannot be read, and no login has succeeded since */
-    bool has_switched_form;    /* the current or most recent login has tried both forms of the password */
+    size_t rejected_forms;     /* passwords that etcd rejected in the current or most recent login */
     size_t password_form;      /* the one to try first (usher/disk/password.h) */
     char token[TOKEN_BYTES];   /* the newest; empty = none; a rejected token is kept until it is replaced */
     struct cluster_id cluster; /* of the local member, which `token` is for; 0 = unknown */

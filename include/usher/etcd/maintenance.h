@@ -37,6 +37,11 @@ enum tri etcd_auth_is_enabled(void *client, const char *address, struct deadline
 USHER_MUST_CHECK bool etcd_auth_enable(void *client, const char *address, struct deadline deadline,
                                        struct usher_error *err);
 
+/* Gives our user our password, logged in with the previous one (usher/disk/password.h). Succeeds only if etcd then
+ * accepts a login with the new password. Safe to repeat; `out_was_changed` is false if etcd accepted it already. */
+USHER_MUST_CHECK bool etcd_auth_change_password(struct etcd_client *client, const char *address, bool *out_was_changed,
+                                                struct usher_error *err);
+
 /* Recovers from requests that hang because their token is from another cluster. If etcd rejects an anonymous request in
  * time, the next login goes to that address. */
 void etcd_auth_renew_token(void *client, const char *address, struct deadline deadline);

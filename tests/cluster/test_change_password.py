@@ -1,0 +1,120 @@
+"""`etcd-usher change-password`, and the previous password that keeps the agents logged in meanwhile."""
+import contextlib
+import subprocess
+import threading
+
+import pytest
+from bed import client
+from bed.client import read_keys
+from bed.process import wait_until
+from bed.restore import COMPLETE, deploy_fixture, put, save_snapshot  # noqa: F401
+from test_continuous_backup import PASSWORD, await_backup, s3, secure_pods, start  # noqa: F401 (s3 is a fixture)
+from test_jwt import jwt_flag, log_out, production_pods, restart_in_turn  # noqa: F401 (log_out is a fixture)
+from test_restore_password import OPTION, accepts, check
+
+NEW = "the nëw one"
+
+
+def write_passwords(bed, password, previous=None):
+    """Each file changes atomically, and `password` changes while the previous one exists."""
+    for name, text in (("password.previous", previous), ("password", password)):
+        if text is not None:
+            (bed.folder / "next").write_text(text)
+            (bed.folder / "next").replace(bed.folder / name)
+    if previous is None:
+        (bed.folder / "password.previous").unlink(missing_ok=True)
+
+
+def run(pod, *words):
+    flags = [f"--{name}={pod.flags[name]}" for name in ("local-endpoint", "cacert", "cert", "key", "user", "password-file") if name in pod.flags]
+    done = subprocess.run([pod.usher, *words, *flags], capture_output=True, text=True, timeout=240)
+    assert NEW not in done.stdout + done.stderr
+    return done.returncode, done.stdout + done.stderr
+
+
+def log_in_with(password):
+    client.ROOT_PASSWORD[:] = [password]
+    client.HEADERS_OF.clear()
+
+
+@contextlib.contextmanager
+def all_stay_ready(pods):
+    failures, stopped = [], threading.Event()
+
+    def probe():
+        while not stopped.wait(0.1):
+            failures.extend(answer for answer in (pod.probe("/readyz?verbose") for pod in pods) if answer[0] != 200)
+    thread = threading.Thread(target=probe)
+    thread.start()
+    try:
+        yield
+    finally:
+        stopped.set()
+        thread.join()
+    assert not failures
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("tokens", ["simple", "jwt"])
+def test_probes_and_backups_go_on(bed, s3, tokens):  # noqa: F811
+    pods = secure_pods(bed, s3, 3)
+    for pod in pods:
+        pod.etcd_flags += [jwt_flag(bed)] if tokens == "jwt" else []
+    start(bed, pods)
+    write_passwords(bed, NEW, PASSWORD)
+    restart_in_turn(pods)
+    with all_stay_ready(pods):
+        await_backup(pods)
+        assert run(pods[1], "change-password") == (0, "root now has the new password\n")
+        log_in_with(NEW)
+        assert accepts(pods[1], "root", NEW) and not accepts(pods[1], "root", PASSWORD)
+        await_backup(pods)
+        write_passwords(bed, NEW)
+        code, output = run(pods[0], "snapshot", bed.folder / "snapshot.db", f"--endpoints={pods[0].secure}")
+        assert code == 0, output
+        await_backup(pods)
+    restart_in_turn(pods)
+    await_backup(pods)
+
+
+def test_it_reports_only_what_etcd_confirms(bed):
+    pod, = production_pods(bed, 1, [jwt_flag(bed), "--bcrypt-cost=4"])
+    pod.env_extra.clear()
+    write_passwords(bed, NEW, PASSWORD)
+    assert run(pod, "change-password")[0] == 1, "etcd is not running"
+    pod.start_and_wait()
+    code, output = run(pod, "change-password")
+    assert code == 1 and "authentication is not enabled" in output, output
+
+    write_passwords(bed, PASSWORD)
+    assert run(pod, "enable-auth")[0] == 0
+    code, output = run(pod, "change-password")
+    assert code == 3 and "password.previous" in output, output
+    write_passwords(bed, NEW, "mistyped")
+    code, output = run(pod, "change-password")
+    assert code == 1 and "authentication failed" in output and accepts(pod, "root", PASSWORD), output
+
+    for previous, password in ((PASSWORD, NEW), (NEW, "the third")):
+        write_passwords(bed, password, previous)
+        assert run(pod, "change-password") == (0, "root now has the new password\n")
+        assert run(pod, "change-password") == (0, "root already has the new password\n")
+        assert accepts(pod, "root", password) and not accepts(pod, "root", previous)
+
+
+@pytest.mark.slow
+def test_an_older_backup_does_not_bring_the_old_password_back(bed, deploy):
+    pod, = production_pods(bed, 1, [jwt_flag(bed)])
+    west = deploy([pod], env={"USHER_ENABLE_AUTH": "true"}).start()
+    wait_until(lambda: accepts(pod, "root", PASSWORD), "authentication is enabled")
+    put(pod, "kept")
+    snapshot = save_snapshot(west, "snapshot.db")
+    write_passwords(bed, NEW, PASSWORD)
+    assert west.exec(pod, "change-password").returncode == 0
+    log_in_with(NEW)
+    put(pod, "later")
+    code, refusal = check(west, snapshot)
+    assert code == 3 and OPTION in refusal["message"], refusal
+    assert west.kubectl.usher("restore", "--from", snapshot, OPTION, "--yes").outcome == COMPLETE
+    log_in_with(NEW)
+    assert accepts(pod, "root", NEW) and not accepts(pod, "root", PASSWORD)
+    assert read_keys(pod.client) & {"kept", "later"} == {"kept"}
