@@ -21,6 +21,7 @@ def token_flags(pod):
     ("auth.jwt.ttl=1h30m,auth.jwt.existingSecret=own", [FLAG.replace("5m", "1h30m")], "own"),
     (f"{JOIN},auth.jwt.existingSecret=own", [FLAG], "own"),
     (f"{JOIN},auth.jwt.enabled=false", [], None),
+    ("image.tag=v3.4.45", [], None),
     ("auth.jwt=null", [], None),
     ("auth.enabled=false,auth.autoEnable=false", [], None),
     ("extraArgs={--auth-token=simple}", ["--auth-token=simple"], None),
@@ -47,7 +48,7 @@ def test_unusable_values_are_refused(values, expected):
 
 
 @pytest.mark.parametrize("installed, flags", [("false", []), ("auto", [FLAG])])
-def test_an_upgrade_with_the_production_values_keeps_the_tokens(api, namespace, installed, flags):  # noqa: F811
+def test_upgrades_keep_the_tokens(api, namespace, installed, flags):  # noqa: F811
     running = Running(api, namespace)
 
     def apply(verb, values="replicaCount=1"):

@@ -9,7 +9,7 @@ from bed.client import read_keys
 from bed.process import wait_until
 from bed.restore import COMPLETE, deploy_fixture, put, save_snapshot  # noqa: F401
 from test_continuous_backup import PASSWORD, await_backup, s3, secure_pods, start  # noqa: F401 (s3 is a fixture)
-from test_jwt import jwt_flag, log_out, production_pods, restart_in_turn  # noqa: F401 (log_out is a fixture)
+from test_jwt import jwt_flag, log_out, production_pods, restart_in_turn, token_of  # noqa: F401 (log_out is a fixture)
 from test_restore_password import OPTION, accepts, check
 
 NEW = "the nëw one"
@@ -94,11 +94,13 @@ def test_it_reports_only_what_etcd_confirms(bed):
     code, output = run(pod, "change-password")
     assert code == 1 and "authentication failed" in output and accepts(pod, "root", PASSWORD), output
 
+    client.HEADERS_OF[pod.client] = {"Authorization": token_of(pod)}
     for previous, password in ((PASSWORD, NEW), (NEW, "the third")):
         write_passwords(bed, password, previous)
         assert run(pod, "change-password") == (0, "root now has the new password\n")
         assert run(pod, "change-password") == (0, "root already has the new password\n")
         assert accepts(pod, "root", password) and not accepts(pod, "root", previous)
+    assert client.post(pod.client, "/v3/auth/user/list", {}, 20)["users"] == ["root"], "docs/security.md warns of this"
 
 
 @pytest.mark.slow

@@ -101,6 +101,11 @@ def token_errors(errors):
     return [error for error in errors if "auth" in error or "user name" in error]
 
 
+def needs_login_with_an_invalid_token(bed):
+    if bed.version == "3.4":
+        pytest.skip("etcd 3.4.23 rejects a login that carries an invalid token, so the Go client of 3.6 cannot log in again")
+
+
 def test_a_client_outlives_a_join_and_a_rolling_restart(bed):
     """Where etcd has the flags for it, the new member gets its data from a snapshot, which has no simple tokens."""
     short_log = ["--snapshot-count=100", "--snapshot-catchup-entries=10"] if bed.version >= "3.6" else []
@@ -133,20 +138,24 @@ def test_a_client_outlives_a_restore(bed, deploy):
     with GoClient(pods) as go:
         assert go.ask("put") == "ok"
         done = west.kubectl.usher("restore", "--from", snapshot, "--yes")
-        assert done.outcome == COMPLETE and "simple token" not in done.output
+        assert done.outcome == COMPLETE and "Restart all clients that were" not in done.output
         wait_until(lambda: go.ask("put") == "ok", "the client has reconnected")
         assert [go.ask("watch"), go.ask("event")] == ["ok", "ok"]
 
 
 def test_a_running_cluster_switches_by_a_rolling_restart(bed):
+    needs_login_with_an_invalid_token(bed)
     pods = production_pods(bed, 3, [])
     start_with_auth(pods)
     with GoClient(pods) as go:
         assert go.ask("watch") == "ok"
-        with go.writing("switch"):
-            restart_in_turn(pods, [jwt_flag(bed)])
+        with go.writing("switch of one member"):
+            restart_in_turn(pods[2:], [jwt_flag(bed)])
+        print("FIGURES new watches with mixed tokens:", [go.ask("new-watch") for _ in range(6)])
+        with go.writing("switch of the others"):
+            restart_in_turn(pods[:2], [jwt_flag(bed)])
         assert {go.ask("put") for _ in range(10)} == {"ok"}
-        print("FIGURES the watch:", go.ask("event"))
+        print("FIGURES the last watch:", go.ask("event"))
         assert [go.ask("new-watch"), go.ask("event")] == ["ok", "ok"]
     assert all(token_of(pod).count(".") == 2 for pod in pods)
     assert all(pod.probe()[0] == 200 for pod in pods)
@@ -155,6 +164,7 @@ def test_a_running_cluster_switches_by_a_rolling_restart(bed):
 @pytest.mark.parametrize("cause", ["expiry", "user-added"])
 def test_an_outdated_token_opens_no_further_watch_on_its_stream(bed, cause):
     """The limit that docs/security.md describes, and its workaround."""
+    needs_login_with_an_invalid_token(bed)
     pod, = production_pods(bed, 1, [jwt_flag(bed, "10s" if cause == "expiry" else "5m")])
     start_with_auth([pod])
     with GoClient([pod]) as go:

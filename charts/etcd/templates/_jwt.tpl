@@ -13,13 +13,14 @@ deleted with --cascade=orphan. */}}
 {{- end }}
 {{- end }}
 
-{{- /* True if the chart configures JWT. With `auto`, a running release keeps its kind of tokens. */}}
+{{- /* True if the chart configures JWT. With `auto`, a running release keeps its kind of tokens. etcd 3.4 keeps simple tokens, because
+it rejects a login that carries an expired token, as those of the Go client do. */}}
 {{- define "etcd.usesJwt" -}}
 {{- $mode := include "etcd.jwtMode" . }}
 {{- if eq $mode "true" }}true
 {{- else if and (eq $mode "auto") (not (include "etcd.setsFlag" (list . "auth-token"))) }}
 {{- $running := include "etcd.runningPodSpec" . }}
-{{- if or (not $running) (contains "priv-key=/etc/etcd/jwt/jwt.key" $running) }}true{{ end }}
+{{- if or (and (not $running) (not (regexMatch "^v?3[.]4([.-]|$)" (toString .Values.image.tag)))) (contains "priv-key=/etc/etcd/jwt/jwt.key" $running) }}true{{ end }}
 {{- end }}
 {{- end }}
 
