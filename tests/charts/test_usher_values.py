@@ -57,7 +57,7 @@ def test_a_release_of_this_chart(person, tmp_path):
     assert values["image"]["tag"] == "v3.5.9" and values["usher"]["image"]["repository"] == "mine/usher" and values["persistence"]["size"] == "12Gi"
     assert values["tls"]["client"] == {"enabled": True, "existingSecret": "server", "clientCertAuth": True}
     assert values["tls"]["peer"] == {"enabled": True, "existingSecret": "peer", "clientCertAuth": True}
-    assert values["auth"] == {"enabled": True, "user": "root", "existingSecret": "root", "existingSecretKey": "password"}
+    assert values["auth"] == {"enabled": True, "user": "root", "existingSecret": "root", "existingSecretKey": "password", "jwt": {"enabled": False}}
     assert len(values["join"]["endpoints"]) == 5
     assert values["join"]["endpoints"][4] == f"https://etcd-4.etcd-headless.{person.space}.svc.cluster.local:2379"
     pod_set, pod = taken(person, text, tmp_path)
