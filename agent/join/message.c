@@ -287,6 +287,12 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         bounded_text_printf(text, "`etcd-usher remove-member %" PRIx64 "`", details->gone_learner.value);
         return;
     }
+    if (reason == REASON_DATA_UNREADABLE && member_id_is_known(facts->wal.member)) { /* a WAL without a database */
+        bounded_text_add_c(text, "check that the right volume is mounted at --data-dir. If the database is lost, the "
+                                 "pod must join as a new member, which needs a quorum. Without one, start the other "
+                                 "members, or see docs/disaster-recovery.md");
+        return;
+    }
     if (reason == REASON_NO_QUORUM_WAIT && facts->view != NULL && add_scale_for_missing_voters(text, facts))
         return;
     if (reason == REASON_NO_QUORUM_WAIT && !facts->has_own_list && add_scale_for_recorded_slots(text, facts))

@@ -169,6 +169,28 @@ static void data_that_cannot_be_read(void **state)
     free(bench);
 }
 
+/* Only the data volume was lost, and the separate WAL volume remains. */
+static void a_wal_without_a_database(void **state)
+{
+    struct bench *bench = bench_new();
+
+    (void)state;
+    bench->facts.wal.state = WAL_UNREADABLE;
+    assert_int_equal(decide_and_format(bench, &details), JOIN_REFUSE);
+    assert_contains(reason_remedy(REASON_DATA_UNREADABLE));
+    bench_with_data(bench);
+    bench->facts.wal.state = WAL_UNREADABLE;
+    assert_int_equal(decide_and_format(bench, &details), JOIN_REFUSE);
+    assert_null(strstr(text, reason_remedy(REASON_DATA_UNREADABLE)));
+    assert_contains("--data-dir");
+    assert_contains("archive=pod-0");
+    bench_unreachable(bench);
+    assert_int_equal(decide_and_format(bench, &details), JOIN_REFUSE);
+    assert_contains("docs/disaster-recovery.md");
+    assert_null(strstr(text, "archive="));
+    free(bench);
+}
+
 /* A learner whose pod never returns blocks every join. The removal command is suggested only if the learner is known to
  * be gone. */
 static void a_learner_that_is_gone(void **state)
@@ -334,6 +356,7 @@ int main(void)
         cmocka_unit_test(data_of_another_cluster),
         cmocka_unit_test(a_record_that_predates_a_restore),
         cmocka_unit_test(data_that_cannot_be_read),
+        cmocka_unit_test(a_wal_without_a_database),
         cmocka_unit_test(abandoning_a_cluster_names_volumes_that_may_hold_data),
         cmocka_unit_test(a_copied_peer_url),
         cmocka_unit_test(the_first_newer_member),

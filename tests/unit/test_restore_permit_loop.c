@@ -215,6 +215,25 @@ static void a_permission_error_prevents_the_restore(void **state)
     free(bench);
 }
 
+/* usher.json was lost with the data volume, so only the WAL on its own volume names the cluster. */
+static void a_wal_without_its_database_is_archived_only_after_a_restore(void **state)
+{
+    struct bench *bench = bench_new();
+
+    (void)state;
+    bench_with_data(bench);
+    bench_recorded(bench);
+    bench->facts.wal.state = WAL_UNREADABLE;
+    bench->facts.volume.cluster.value = 0;
+    assert_int_equal(join_decide(&bench->facts).reason, REASON_DATA_UNREADABLE);
+    assert_true(set_record_replace(&bench->record));
+    bench_unreachable(bench);
+    bench->record.cluster.value = BENCH_OTHER_CLUSTER;
+    set_record_update_state(&bench->record);
+    assert_int_equal(join_decide(&bench->facts).reason, REASON_ARCHIVE_REPLACED);
+    free(bench);
+}
+
 /* The volume had another slot's data, which a permit archived. This pod may not bootstrap, so the old cluster stays in
  * the record. */
 static void a_volume_with_a_foreign_trace_prevents_the_restore(void **state)
@@ -266,6 +285,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(data_of_a_cluster_that_is_recorded_again_is_not_archived, set_up,
                                         scratch_remove),
         cmocka_unit_test(a_permission_error_prevents_the_restore),
+        cmocka_unit_test(a_wal_without_its_database_is_archived_only_after_a_restore),
         cmocka_unit_test_setup_teardown(a_volume_with_a_foreign_trace_prevents_the_restore, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(an_unrecorded_restored_cluster_is_awaited, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(the_replaced_cluster_survives_serialization, set_up, scratch_remove),

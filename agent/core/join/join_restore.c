@@ -221,12 +221,12 @@ bool join_needs_restore(const struct join_facts *facts, const struct join_decisi
  * stops members that would otherwise start. The cluster is not abandoned until the snapshot is on the volume. The
  * member that would bootstrap an empty set begins the restore. */
 
-/* Returns the cluster of the volume's data or, if that is unreadable, the one last stored in usher.json. */
+/* Returns the cluster that the WAL names, even if its database is lost. Otherwise the one last stored in usher.json. */
 static struct cluster_id cluster_of_data(const struct join_facts *facts)
 {
     if (facts->wal.state == WAL_NONE)
         return (struct cluster_id){0};
-    return facts->wal.state == WAL_IDS ? facts->wal.cluster : facts->volume.cluster;
+    return cluster_id_is_known(facts->wal.cluster) ? facts->wal.cluster : facts->volume.cluster;
 }
 
 /* Returns the volume's state after an archive, which clears it. A volume without data keeps its state, which may forbid

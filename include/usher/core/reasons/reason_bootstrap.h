@@ -107,6 +107,6 @@
       "let that pod start, so that its agent can report what the volume contains. If it cannot start until this pod "  \
       "is ready, set podManagementPolicy to Parallel (docs/kubernetes.md). If it waits in its init container and "     \
       "logs an empty data directory, check that its volume has no usher-archive-* either. Only then delete that pod "  \
-      "and its volume claim")                                                                                          \
+      "and its volume claims")                                                                                         \
     X(214, BOOTSTRAP_PLANNED, "founding-planned", "J16",                                                               \
       "no member responds: keeping the bootstrap that `etcd-usher init` has already planned", NO_REMEDY)

@@ -131,8 +131,8 @@
       "deleting the files left by this member's interrupted first start", NO_REMEDY)                                   \
     X(138, REMAINS_WAIT, "remains-wait", "J7",                                                                         \
       "the data directory has etcd files but no WAL, and no quorum is reachable",                                      \
-      "start the other members. If the cluster is permanently lost, it may be possible to restore the file "           \
-      "member/snap/db (docs/backup-restore.md)")                                                                       \
+      "start the other members. If the cluster is permanently lost, save this database with "                          \
+      "`etcd-usher snapshot - --from-volume >FILE`, and restore the newest such file (docs/storage.md)")               \
     X(139, ARCHIVE_REMAINS, "archive-remains", "J8", "the data directory has etcd files but no WAL: archiving them",   \
       NO_REMEDY)                                                                                                       \
     X(153, ARCHIVE_BY_PERMIT, "archive-by-permit", "G4", "archiving this data, as approved by a permit", NO_REMEDY)

@@ -1,0 +1,40 @@
+"""Recovery after every member has lost one of its two volumes. tests/kube/test_guide_wal_volume.py has the cases with a quorum."""
+import shutil
+
+import pytest
+from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, put_on_disk, save_snapshot  # noqa: F401
+
+pytestmark = pytest.mark.slow
+
+
+def start(bed, deploy):
+    pods = bed.set(2)
+    for pod in pods:
+        (pod.folder / "wal-volume").mkdir()
+        pod.flags["wal-dir"] = pod.folder / "wal-volume/wal"
+    west = deploy(pods).start()
+    put_on_disk(pods, "kept")
+    return west, pods, Cluster.of(pods[0])
+
+
+def test_a_database_without_its_wal_is_saved_and_restored(bed, deploy, tmp_path):
+    west, pods, cluster = start(bed, deploy)
+    west.lose_nodes(*pods)
+    for pod in pods:
+        shutil.rmtree(pod.flags["wal-dir"])
+    west.return_nodes(*pods)
+    saved = west.exec(pods[1], "snapshot", "-", "--from-volume")
+    assert saved.returncode == 0, saved.stderr
+    (tmp_path / "saved.db").write_bytes(saved.stdout)
+    assert west.exec(pods[1], "snapshot", f"file:{tmp_path}", "--from-volume").returncode == 1
+    assert west.kubectl.usher("restore", "--from", tmp_path / "saved.db", "--allow-older", "--yes").outcome == COMPLETE
+    assert_replaced(cluster, pods, has=["kept"], lacks=[])
+
+
+def test_a_snapshot_is_restored_over_a_wal_without_its_database(bed, deploy):
+    west, pods, cluster = start(bed, deploy)
+    snapshot = save_snapshot(west, "snapshot.db")
+    west.replace_volumes(*pods)
+    assert all(list(pod.flags["wal-dir"].glob("*.wal")) and not (pod.data / "member").exists() for pod in pods)
+    assert west.kubectl.usher("restore", "--from", snapshot, "--allow-older", "--yes").outcome == COMPLETE
+    assert_replaced(cluster, pods, has=["kept"], lacks=[])
