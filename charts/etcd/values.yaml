@@ -203,6 +203,16 @@ persistence:
   annotations: {}
   # Labels of the PersistentVolumeClaims. They cannot be changed later
   labels: {}
+  wal:
+    # Give each member a second volume for its write-ahead log. It cannot be changed later. The access modes, annotations, labels and
+    # retention policy apply to both volumes
+    enabled: false
+    # Size of each WAL volume
+    size: 8Gi
+    # StorageClass of the WAL volumes. Empty: the cluster's default; "-": none
+    storageClass: ""
+    # Label selector for pre-provisioned WAL volumes
+    selector: {}
   retentionPolicy:
     # What happens to the volumes when the StatefulSet is deleted: Retain or Delete
     whenDeleted: Retain

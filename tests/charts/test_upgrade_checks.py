@@ -109,3 +109,17 @@ def test_volumes_change_only_with_a_new_statefulset(running):
     assert "Change the storage class" in running.upgrade("persistence.storageClass=fast")
     running.kubectl("delete", "statefulset", "etcd", "--cascade=orphan")
     assert not running.upgrade("persistence.size=1G,persistence.storageClass=fast")
+
+
+def test_a_wal_volume_cannot_be_added(running):
+    running.install(replicas=0)
+    assert "has no WAL volume" in running.upgrade("persistence.wal.enabled=true")
+    assert not running.upgrade("persistence.wal.size=1Gi"), "the size of a disabled volume has no effect"
+
+
+def test_a_wal_volume_cannot_be_removed_or_changed(running):
+    running.install("persistence.wal.enabled=true,persistence.wal.size=1Gi", replicas=0)
+    assert "has a WAL volume" in running.upgrade("persistence.wal.enabled=false")
+    assert not running.upgrade("persistence.wal.size=1024Mi")
+    problems = running.upgrade("persistence.size=9Gi,persistence.wal.size=2Gi,persistence.wal.storageClass=fast")
+    assert all(f"- persistence.{name} is" in problems for name in ("size", "wal.size", "wal.storageClass")), problems

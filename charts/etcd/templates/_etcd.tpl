@@ -4,6 +4,9 @@
 {{- $client := .Values.tls.client -}}
 - --name=$(POD_NAME)
 - --data-dir=/var/lib/etcd
+{{- with include "etcd.walDir" . }}
+- --wal-dir={{ . }}
+{{- end }}
 - --listen-peer-urls={{ include "etcd.advertisedScheme" $peer }}://{{ .Values.listenAddress }}:{{ int .Values.ports.peer }}
 - --initial-advertise-peer-urls={{ tpl (include "etcd.peerUrl" .) . }}
 {{- /* etcd can serve both schemes on one client port, but not on one peer port. */}}
@@ -230,6 +233,14 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- end }}
 {{- if not (regexMatch "^[0-9]+([.][0-9]+)?([KMGTP]i|[kMGTP])?$" (include "etcd.quantity" $v.persistence.size)) }}
 {{- $problems = append $problems (printf "persistence.size is %q: expected a size such as 8Gi" $v.persistence.size) }}
+{{- end }}
+{{- with include "etcd.wal" . | fromYaml }}
+{{- if not (regexMatch "^[0-9]+([.][0-9]+)?([KMGTP]i|[kMGTP])?$" (include "etcd.quantity" .size)) }}
+{{- $problems = append $problems (printf "persistence.wal.size is %q: expected a size such as 8Gi" .size) }}
+{{- end }}
+{{- if not $v.persistence.enabled }}
+{{- $problems = append $problems "persistence.wal.enabled needs persistence.enabled: a member cannot start from its WAL alone" }}
+{{- end }}
 {{- end }}
 {{- if not (regexMatch "^[0-9a-fA-F]*$" $v.join.expectClusterId) }}
 {{- $problems = append $problems (printf "join.expectClusterId is %q: expected a cluster ID in hex, as `etcd-usher status` prints it" $v.join.expectClusterId) }}

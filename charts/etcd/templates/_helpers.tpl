@@ -362,6 +362,7 @@ remoteEndpoints: {{ include "etcd.joinEndpoints" . }}
 {{- end }}
 localEndpoint: {{ include "etcd.clientScheme" . }}://127.0.0.1:{{ int .Values.ports.client }}
 port: {{ int .Values.ports.usher }}
+walDir: {{ include "etcd.walDir" . | quote }}
 {{- /* A digest does not identify a version, and the tag next to it may belong to another image. */}}
 etcdVersion: {{ ternary .Values.image.tag "" (empty .Values.image.digest) | quote }}
 token: {{ .Values.initialClusterToken | default (printf "%s-%s" .Release.Namespace (include "etcd.fullname" .)) | quote }}
@@ -380,6 +381,7 @@ decryptionKeySecret: {{ .Values.restore.decryptionKeySecret | default "" | quote
 volumeMounts:
   {{- include "etcd.clientTlsMounts" . | nindent 2 }}
   {{- include "etcd.snapshotMounts" . | nindent 2 }}
+  {{- include "etcd.walMount" . | nindent 2 }}
   {{- if .Values.join.tlsSecret }}
   - {name: join-tls, mountPath: /etc/etcd/join/tls, readOnly: true}
   {{- end }}

@@ -142,18 +142,34 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- end }}
 
 {{- define "etcd.volumeProblems" -}}
-{{- $wanted := (first .).Values.persistence }}
+{{- $persistence := (first .).Values.persistence }}
+{{- $wal := include "etcd.wal" (first .) | fromYaml }}
+{{- $hasWal := false }}
 {{- range (last .).spec.volumeClaimTemplates }}
-{{- if and $wanted.enabled (eq .metadata.name "data") }}
-{{- $size := toString .spec.resources.requests.storage }}
+{{- if and $persistence.enabled (eq .metadata.name "data") }}
+{{- include "etcd.claimProblems" (list "persistence" $persistence .) }}
+{{- else if eq .metadata.name "wal" }}
+{{- $hasWal = true }}
+{{- if $wal }}{{ include "etcd.claimProblems" (list "persistence.wal" $wal .) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if eq $hasWal (empty $wal) }}
+{{ printf "persistence.wal.enabled is %t, the StatefulSet has %s WAL volume, and Kubernetes cannot add or remove one. Keep persistence.wal.enabled=%t, or migrate to a new release (docs/storage.md, \"Use a separate WAL volume\")" (not $hasWal) (ternary "a" "no" $hasWal) $hasWal }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes (list NAME-OF-THE-VALUES VALUES LIVE-CLAIM-TEMPLATE). */}}
+{{- define "etcd.claimProblems" -}}
+{{- $name := first . }}
+{{- $wanted := index . 1 }}
+{{- $live := (last .).spec }}
+{{- $size := toString $live.resources.requests.storage }}
 {{- $growth := sub (include "etcd.bytes" (include "etcd.quantity" $wanted.size)) (include "etcd.bytes" $size) }}
 {{- if $growth }}
-{{ printf "persistence.size is %s, the StatefulSet has %s, and Kubernetes cannot change that in place (docs/storage.md, %q)" $wanted.size $size (ternary "Grow the volumes" "Change the storage class" (gt $growth 0)) }}
+{{ printf "%s.size is %s, the StatefulSet has %s, and Kubernetes cannot change that in place (docs/storage.md, %q)" $name $wanted.size $size (ternary "Grow the volumes" "Change the storage class" (gt $growth 0)) }}
 {{- end }}
-{{- $class := ternary (.spec.storageClassName | default "-") "" (hasKey .spec "storageClassName") }}
+{{- $class := ternary ($live.storageClassName | default "-") "" (hasKey $live "storageClassName") }}
 {{- if ne $class ($wanted.storageClass | default "") }}
-{{ printf "persistence.storageClass is %q, the StatefulSet has %q, and Kubernetes cannot change that in place (docs/storage.md, \"Change the storage class\")" ($wanted.storageClass | default "") $class }}
-{{- end }}
-{{- end }}
+{{ printf "%s.storageClass is %q, the StatefulSet has %q, and Kubernetes cannot change that in place (docs/storage.md, \"Change the storage class\")" $name ($wanted.storageClass | default "") $class }}
 {{- end }}
 {{- end }}

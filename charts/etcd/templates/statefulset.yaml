@@ -144,6 +144,9 @@ spec:
           volumeMounts:
             {{- include "etcd-usher.launcherVolumeMounts" . | nindent 12 }}
             - {name: data, mountPath: /var/lib/etcd}
+            {{- with include "etcd.walMount" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
             {{- if .Values.tls.client.enabled }}
             - {name: client-tls, mountPath: /etc/etcd/tls/client, readOnly: true}
             {{- end }}
@@ -208,27 +211,8 @@ spec:
         {{- end }}
   {{- if .Values.persistence.enabled }}
   volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          {{- include "etcd.selector" . | nindent 10 }}
-          {{- with .Values.persistence.labels }}
-          {{- toYaml . | nindent 10 }}
-          {{- end }}
-        {{- with .Values.persistence.annotations }}
-        annotations: {{- toYaml . | nindent 10 }}
-        {{- end }}
-      spec:
-        accessModes: {{- toYaml .Values.persistence.accessModes | nindent 10 }}
-        resources:
-          requests:
-            storage: {{ include "etcd.quantity" .Values.persistence.size }}
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ ternary "" . (eq . "-") | quote }}
-        {{- end }}
-        {{- with .Values.persistence.selector }}
-        selector: {{- toYaml . | nindent 10 }}
-        {{- end }}
+    {{- include "etcd.claimTemplate" (list . "data" .Values.persistence) | nindent 4 }}
+    {{- with include "etcd.wal" . | fromYaml }}
+    {{- include "etcd.claimTemplate" (list $ "wal" .) | nindent 4 }}
+    {{- end }}
   {{- end }}
