@@ -10,7 +10,7 @@ first_pod() {
 # Copies the snapshot to the volume of the bootstrap pod, and prints the location that the agent reports. If `kubectl
 # exec` truncates the input, the agent stores nothing.
 send() { # FILE
-    local try name response cause=''
+    local try name claim response cause=''
     name=$(first_pod)
     for try in 1 2 3 4 5; do
         for container in usher usher-init; do
@@ -23,7 +23,7 @@ send() { # FILE
     [ -z "$cause" ] || fail "cannot copy $1 to the volume of $name. The cluster was not changed. The agent reported:
 $cause"
     fail "cannot copy $1 to the volume of $name: its container \"usher\" must be running. The cluster was not changed.
-  Only if that volume is permanently lost with its node, give the pod a new one: $(printed_kubectl target delete pvc "$(statefulset_field target '{.spec.volumeClaimTemplates[0].metadata.name}')-$name") --wait=false; $(printed_kubectl target delete pod "$name")
+  Only if that volume is permanently lost with its node, give the pod a new one: $(for claim in $(statefulset_field target '{.spec.volumeClaimTemplates[*].metadata.name}'); do printf '%s --wait=false; ' "$(printed_kubectl target delete pvc "$claim-$name")"; done)$(printed_kubectl target delete pod "$name")
   Then run: kubectl usher restore --from $1"
 }
 

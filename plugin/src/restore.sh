@@ -42,7 +42,7 @@ await_restore_pod() {
     until find_restore_pod; do
         [ "$SECONDS" -lt "$end" ] || fail "no pod of $to_set has responded for 10 minutes. $state" 4
         still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(printed_kubectl target get pods -o wide)
-  A pod whose volume was lost with its node stays Pending until its PersistentVolumeClaim and the pod are deleted." && since=$((SECONDS + 100))
+  A pod whose volume was lost with its node stays Pending until its PersistentVolumeClaims and the pod are deleted." && since=$((SECONDS + 100))
         sleep 1
     done
 }

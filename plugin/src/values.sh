@@ -102,11 +102,14 @@ flag_values() {
 }
 
 volume_values() {
-    local now=''
+    local now='' wal=''
     [ -n "$claim" ] || { say "# The source has no persistent volumes. Each member of the target gets one."; return; }
     now=$(kubectl_source get pvc "$claim-$first" -o 'jsonpath={.spec.resources.requests.storage}' 2>/dev/null) # it may have been enlarged since
     [ -z "$class" ] || say "# The target uses the default StorageClass; the source uses $class."
-    say "persistence: {size: ${now:-$size}}"
+    [ -z "$is_chart" ] || wal=$(value_part wal)
+    [ -z "$wal" ] || say "# The WAL volumes use the default StorageClass, unless you set persistence.wal.storageClass."
+    [ -z "$wal" ] || wal=", wal: {enabled: true, size: $wal}"
+    say "persistence: {size: ${now:-$size}$wal}"
 }
 
 # The settings that have values of their own in charts/etcd, if the source is a release of it and the chart's schema accepts them.

@@ -48,6 +48,7 @@ paths() {
     local usher=".spec.template.spec['initContainers','containers'][?(@.name==\"usher\")]"
     cat <<TEXT
 facts {.metadata.namespace}|{.spec.serviceName}|{.spec.replicas}|{.spec.ordinals.start}|{.spec.volumeClaimTemplates[0].metadata.name}|{.spec.volumeClaimTemplates[0].spec.resources.requests.storage}|{.spec.volumeClaimTemplates[0].spec.storageClassName}
+wal {.spec.volumeClaimTemplates[?(@.metadata.name=="wal")].spec.resources.requests.storage}
 chart {.metadata.annotations.etcd-usher\\.io/replica-count}
 agent {range $usher.env[*]}{.name}={.value}{"\n"}{end}
 hook {$usher.lifecycle.postStart.exec.command[1]}

@@ -225,3 +225,9 @@ def test_a_source_that_is_enabling_tls_is_refused(sites, which):
 def test_wrong_flags(sites, words):
     done = charts.run(PLUGIN, "values", "--from", "west", *words, env=sites.env)
     assert (done.returncode, done.stdout) == (2, "") and not sites.west.paths
+
+
+def test_the_target_has_a_wal_volume_if_the_source_has_one(sites):
+    sites.install_source("--set", "persistence.size=9Gi,persistence.wal.enabled=true,persistence.wal.size=3Gi")
+    claims = charts.only(sites.values("--to", "east"), "StatefulSet")["spec"]["volumeClaimTemplates"]
+    assert {claim["metadata"]["name"]: claim["spec"]["resources"]["requests"]["storage"] for claim in claims} == {"data": "9Gi", "wal": "3Gi"}
