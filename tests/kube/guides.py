@@ -22,10 +22,12 @@ ALL = (*READ_ME, "docs/across-clusters.md", "docs/backup-restore.md", "docs/disa
        "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/migrate-manually.md",
        "docs/migration-details.md", "docs/monitoring.md",
        "docs/plugin.md", "docs/scaling.md", "docs/security.md", "docs/storage.md", "docs/tls.md", "docs/troubleshooting.md", "docs/undo-a-delete.md",
-       "docs/upgrades.md")
+       "docs/tutorial.md", "docs/upgrades.md")
 BY_MACHINES = ("docs/from-kubeadm.md", "docs/migrate-machines.md", "docs/without-kubernetes.md")  # typed on machines, by tests/cluster/test_guide*.py
 NOT_RUN = {  # blocks that no test runs as they stand, and why
     ("docs/without-kubernetes.md", "Install / Debian package"): "tests/packages/install-purge has its lines, in a system of their own",
+    ("docs/tutorial.md", "1. Create a Kubernetes cluster / Build the agent's image"): "the lab takes the place of kind",
+    ("docs/tutorial.md", "7. Clean up / Delete the Kubernetes cluster"): "the lab takes the place of kind",
     ("README.md", "Try it"): "make's own families, not a cluster's commands: .ci and `make check` run them",
     ("README.md", "Try it by hand"): "processes on this machine: tests/cluster/test_readme.py types them",
 }
