@@ -115,5 +115,5 @@ def test_the_global_registry_applies_unless_an_image_names_its_own(values, etcd,
 
 def test_global_pull_secrets_reach_every_pod():
     found = charts.objects(*PRODUCTION, "--set", "imagePullSecrets={own,both},global.imagePullSecrets[0]=both,global.imagePullSecrets[1].name=parent")
-    for spec in (pod_spec(found), charts.only(found, "Job")["spec"]["template"]["spec"], charts.only(found, "Pod")["spec"]):
+    for spec in (pod_spec(found), charts.only(found, "Job")["spec"]["template"]["spec"], charts.only(found, "Pod", "etcd-test")["spec"]):
         assert spec["imagePullSecrets"] == [{"name": "own"}, {"name": "both"}, {"name": "parent"}]

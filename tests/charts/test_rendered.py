@@ -168,8 +168,8 @@ def test_services(found):
     for service in (item for item in found if item["kind"] == "Service"):
         selector = {key: value for key, value in service["spec"]["selector"].items() if key != "statefulset.kubernetes.io/pod-name"}
         assert selector.items() <= labels.items()
-    test_pod = charts.only(found, "Pod")
-    assert not pod_set["spec"]["selector"]["matchLabels"].items() <= test_pod["metadata"]["labels"].items()
+    for test_pod in (item for item in found if item["kind"] == "Pod"):
+        assert not pod_set["spec"]["selector"]["matchLabels"].items() <= test_pod["metadata"]["labels"].items()
 
 
 def test_containers_in_their_order(case, found):
@@ -400,13 +400,13 @@ def test_ports_are_the_same_for_all(rendered):
     for service in (item for item in found if item["kind"] == "Service"):
         assert all(port["targetPort"] == opened[port["name"]] for port in service["spec"]["ports"])
     assert {port["port"] for rule in charts.only(found, "NetworkPolicy")["spec"]["ingress"] for port in rule["ports"]} == set(opened.values())
-    everything = str([charts.pod_of(found), charts.only(found, "Pod")["spec"]]).replace("http://etcd.default.svc.cluster.local:2379", "")
+    everything = str([charts.pod_of(found), charts.only(found, "Pod", "etcd-test")["spec"]]).replace("http://etcd.default.svc.cluster.local:2379", "")
     assert not re.search(r":23(79|80|83)\b", everything)
 
 
 def test_no_mesh_comes_into_the_pods(rendered):
     """Each mesh has its own word, as a label or an annotation; what a person wrote beside them stays."""
-    for metadata in (charts.only(rendered["platform"], "StatefulSet")["spec"]["template"]["metadata"], charts.only(rendered["platform"], "Pod")["metadata"]):
+    for metadata in (charts.only(rendered["platform"], "StatefulSet")["spec"]["template"]["metadata"], charts.only(rendered["platform"], "Pod", "etcd-test")["metadata"]):
         assert {"sidecar.istio.io/inject": "false", "istio.io/dataplane-mode": "none", "kuma.io/sidecar-injection": "disabled"}.items() <= metadata["labels"].items()
         assert {"linkerd.io/inject": "disabled", "consul.hashicorp.com/connect-inject": "false"}.items() <= metadata["annotations"].items()
     assert charts.only(rendered["platform"], "StatefulSet")["spec"]["template"]["metadata"]["annotations"]["c"] == "d"

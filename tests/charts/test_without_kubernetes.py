@@ -122,8 +122,7 @@ class Pod:
             self.kill(process)
 
     def test_steps(self):
-        pod = charts.only(self.found, "Pod")["spec"]
-        return pod["initContainers"] + pod["containers"]
+        return [step for name in ("etcd-test-voters", "etcd-test") for step in charts.containers_of(charts.only(self.found, "Pod", name)["spec"]).values()]
 
 
 @pytest.fixture(params=["native", "plain", "leave-first", "hook"])

@@ -11,32 +11,68 @@ app.kubernetes.io/component: test
 {{- include "etcd.ctlCredentials" (list . (ternary "" (include "etcd.usherCertDir" .) (empty (include "etcd.usherShowsCert" .)))) }}
 {{- end }}
 
+{{- /* The container of one step. Takes (list $ NAME ARGUMENTS). */}}
+{{- define "etcd.testContainer" -}}
+{{- $root := first . -}}
+- name: {{ index . 1 }}
+  {{- if eq (index . 1) "auth" }}
+  command: [etcd-usher]
+  args: {{- toYaml (last .) | nindent 4 }}
+  {{- include "etcd-usher.containerBasics" $root | nindent 2 }}
+  {{- else }}
+  image: {{ include "etcd.image" $root | quote }}
+  imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+  command: [/usr/local/bin/etcdctl]
+  args: {{- toYaml (last .) | nindent 4 }}
+  env:
+    - name: POD_UID
+      valueFrom: {fieldRef: {fieldPath: metadata.uid}}
+    {{- include "etcd.ctlEnv" $root | nindent 4 }}
+  {{- with $root.Values.containerSecurityContext }}
+  securityContext: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- end }}
+  {{- with include "etcd.clientTlsMounts" $root | trim }}
+  volumeMounts: {{- . | nindent 4 }}
+  {{- end }}
+{{- end }}
+
 {{- /* The image has no shell, so each step is a container whose exit code is checked:
-  auth    with `auth.enabled`, run by etcd-usher: each member rejects a client without credentials;
   voters  a linearizable read through each pod's member: a learner rejects it, so this counts the voters;
   put     writes a key that is unique to this run, through the client Service;
   get     `put --ignore-value` fails if the key is missing, so this shows that the write reached each pod;
   del     deletes the key;
-  members lists the members. It is last, because `helm test --logs` shows only the last container's log. */}}
+  members lists the members;
+  auth    with `auth.enabled`, run by etcd-usher: each member rejects a client without credentials.
+`helm test --logs` shows only a pod's last container, and nothing if an earlier one fails. So the two steps that
+usually fail are each last in a pod: `voters` has its own, which runs first. */}}
 {{- $service := printf "%s://%s.%s.svc.%s:%d" (include "etcd.clientScheme" .) (include "etcd.fullname" .) .Release.Namespace .Values.clusterDomain (int .Values.service.port) }}
 {{- $pods := list }}
 {{- range $i := until (int (include "etcd.replicas" .)) }}
 {{- $pods = append $pods (printf "%s://%s-%d.%s:%d" (include "etcd.clientScheme" $) (include "etcd.fullname" $) (add (int $.Values.ordinals.start) $i) (include "etcd.headlessDomain" $) (int $.Values.ports.client)) }}
 {{- end }}
 {{- $key := "/etcd-usher/helm-test/$(POD_UID)" }}
-{{- $steps := list
-    (list "voters" (list (printf "--endpoints=%s" (join "," $pods)) "endpoint" "health"))
-    (list "put" (list (printf "--endpoints=%s" $service) "put" $key "written by helm test")) }}
+{{- $voters := list (list "voters" (list (printf "--endpoints=%s" (join "," $pods)) "endpoint" "health")) }}
+{{- $steps := list (list "put" (list (printf "--endpoints=%s" $service) "put" $key "written by helm test")) }}
 {{- range $i, $pod := $pods }}
 {{- $steps = append $steps (list (printf "get-%d" $i) (list (printf "--endpoints=%s" $pod) "put" "--ignore-value" $key)) }}
 {{- end }}
 {{- $steps = append $steps (list "del" (list (printf "--endpoints=%s" $service) "del" $key)) }}
-{{- $members := list (list "members" (list (printf "--endpoints=%s" $service) "member" "list" "--write-out=table")) }}
-{{- if $pods }}
+{{- $steps = append $steps (list "members" (list (printf "--endpoints=%s" $service) "member" "list" "--write-out=table")) }}
+{{- if .Values.auth.enabled }}
+{{- $arguments := list "check-auth" (printf "--endpoints=%s" (join "," $pods)) }}
+{{- range $flag, $value := (include "etcd-usher.settings" . | fromYaml).tls }}
+{{- if $value }}{{ $arguments = append $arguments (printf "--%s=%s" ($flag | replace "serverName" "tls-server-name") (tpl $value $)) }}{{ end }}
+{{- end }}
+{{- $steps = append $steps (list "auth" $arguments) }}
+{{- end }}
+{{- range $pod := list (dict "name" "test-voters" "weight" -1 "steps" $voters) (dict "name" "test" "steps" $steps) }}
+{{- with and $pods $ }}
+---
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ include "etcd.fullname" . }}-test
+  name: {{ include "etcd.fullname" . }}-{{ $pod.name }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "etcd.testSelector" . | nindent 4 }}
@@ -46,6 +82,9 @@ metadata:
     {{- end }}
   annotations:
     helm.sh/hook: test
+    {{- with $pod.weight }}
+    helm.sh/hook-weight: {{ quote . }}
+    {{- end }}
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with merge (dict) .Values.test.annotations (include "etcd.meshAnnotations" . | fromYaml) }}
     {{- tpl (toYaml .) $ | nindent 4 }}
@@ -66,41 +105,16 @@ spec:
   {{- with include "etcd.podSecurityContext" . }}
   securityContext: {{- . | nindent 4 }}
   {{- end }}
-  {{- range $which := list "initContainers" "containers" }}
-  {{ $which }}:
-    {{- if and $.Values.auth.enabled (eq $which "initContainers") }}
-    - name: auth
-      command: [etcd-usher]
-      args:
-        - check-auth
-        - --endpoints={{ join "," $pods }}
-        {{- range $flag, $value := (include "etcd-usher.settings" $ | fromYaml).tls }}
-        {{- if $value }}
-        - --{{ $flag | replace "serverName" "tls-server-name" }}={{ tpl $value $ }}
-        {{- end }}
-        {{- end }}
-      {{- include "etcd-usher.containerBasics" $ | nindent 6 }}
-      volumeMounts: {{- include "etcd.clientTlsMounts" $ | trim | nindent 8 }}
-    {{- end }}
-    {{- range (ternary $steps $members (eq $which "initContainers")) }}
-    - name: {{ first . }}
-      image: {{ include "etcd.image" $ | quote }}
-      imagePullPolicy: {{ $.Values.image.pullPolicy }}
-      command: [/usr/local/bin/etcdctl]
-      args: {{- toYaml (last .) | nindent 8 }}
-      env:
-        - name: POD_UID
-          valueFrom: {fieldRef: {fieldPath: metadata.uid}}
-        {{- include "etcd.ctlEnv" $ | nindent 8 }}
-      {{- with $.Values.containerSecurityContext }}
-      securityContext: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with include "etcd.clientTlsMounts" $ | trim }}
-      volumeMounts: {{- . | nindent 8 }}
-      {{- end }}
+  {{- with initial $pod.steps }}
+  initContainers:
+    {{- range . }}
+    {{- include "etcd.testContainer" (prepend . $) | nindent 4 }}
     {{- end }}
   {{- end }}
+  containers:
+    {{- include "etcd.testContainer" (prepend (last $pod.steps) $) | nindent 4 }}
   {{- with include "etcd.tlsVolumes" . | trim }}
   volumes: {{- . | nindent 4 }}
   {{- end }}
+{{- end }}
 {{- end }}
