@@ -406,6 +406,57 @@ spec:
 apiVersion: v1
 kind: Pod
 metadata:
+  name: etcd-test-voters
+  namespace: default
+  labels:
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: etcd
+    app.kubernetes.io/component: test
+    app.kubernetes.io/managed-by: Helm
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-weight: "-1"
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  securityContext:
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    runAsGroup: 65532
+    runAsNonRoot: true
+    runAsUser: 65532
+    seccompProfile:
+      type: RuntimeDefault
+  containers:
+    - name: voters
+      image: "gcr.io/etcd-development/etcd:v3.6.18"
+      imagePullPolicy: IfNotPresent
+      command: [/usr/local/bin/etcdctl]
+      args:
+        - --endpoints=http://etcd-0.etcd-headless.default.svc.cluster.local:2379,http://etcd-1.etcd-headless.default.svc.cluster.local:2379,http://etcd-2.etcd-headless.default.svc.cluster.local:2379
+        - endpoint
+        - health
+      env:
+        - name: POD_UID
+          valueFrom: {fieldRef: {fieldPath: metadata.uid}}
+        - {name: ETCDCTL_DIAL_TIMEOUT, value: 10s}
+        - {name: ETCDCTL_COMMAND_TIMEOUT, value: 10s}
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities:
+          drop:
+          - ALL
+        readOnlyRootFilesystem: true
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
+---
+# Source: etcd/templates/tests/etcd.yaml
+apiVersion: v1
+kind: Pod
+metadata:
   name: etcd-test
   namespace: default
   labels:
@@ -429,28 +480,6 @@ spec:
     seccompProfile:
       type: RuntimeDefault
   initContainers:
-    - name: voters
-      image: "gcr.io/etcd-development/etcd:v3.6.18"
-      imagePullPolicy: IfNotPresent
-      command: [/usr/local/bin/etcdctl]
-      args:
-        - --endpoints=http://etcd-0.etcd-headless.default.svc.cluster.local:2379,http://etcd-1.etcd-headless.default.svc.cluster.local:2379,http://etcd-2.etcd-headless.default.svc.cluster.local:2379
-        - endpoint
-        - health
-      env:
-        - name: POD_UID
-          valueFrom: {fieldRef: {fieldPath: metadata.uid}}
-        - {name: ETCDCTL_DIAL_TIMEOUT, value: 10s}
-        - {name: ETCDCTL_COMMAND_TIMEOUT, value: 10s}
-      securityContext:
-        allowPrivilegeEscalation: false
-        capabilities:
-          drop:
-          - ALL
-        readOnlyRootFilesystem: true
-        runAsNonRoot: true
-        seccompProfile:
-          type: RuntimeDefault
     - name: put
       image: "gcr.io/etcd-development/etcd:v3.6.18"
       imagePullPolicy: IfNotPresent
