@@ -71,6 +71,11 @@ static const struct {
     CALL("/v3/auth/user/grant", "Auth/UserGrantRole", auth_user_grant_role_request, header_response, false),
     CALL("/v3/auth/role/add", "Auth/RoleAdd", auth_role_add_request, header_response, false),
     CALL("/v3/auth/role/delete", "Auth/RoleDelete", auth_role_delete_request, header_response, false),
+    CALL("/v3/auth/role/get", "Auth/RoleGet", auth_role_get_request, auth_role_get_response, false),
+    CALL("/v3/auth/role/grant", "Auth/RoleGrantPermission", auth_role_grant_permission_request, header_response, false),
+    CALL("/v3/auth/role/revoke", "Auth/RoleRevokePermission", auth_role_revoke_permission_request, header_response,
+         false),
+    CALL("/v3/auth/user/delete", "Auth/UserDelete", auth_user_delete_request, header_response, false),
     CALL("/v3/auth/role/list", "Auth/RoleList", empty_request, auth_role_list_response, false),
     CALL("/v3/auth/user/get", "Auth/UserGet", auth_user_get_request, auth_user_get_response, false),
 };

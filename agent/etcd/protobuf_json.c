@@ -241,6 +241,16 @@ static json_t *blob_to_json(const void *at)
     return value;
 }
 
+static json_t *enum_to_json(const ProtobufCEnumDescriptor *kind, const void *at)
+{
+    const ProtobufCEnumValue *found;
+    int number;
+
+    memcpy(&number, at, sizeof number);
+    found = protobuf_c_enum_descriptor_get_value(kind, number);
+    return found != NULL ? json_string(found->name) : json_integer(number);
+}
+
 static json_t *value_to_json(struct response_part **parts, const ProtobufCFieldDescriptor *field, const void *at)
 {
     uint64_t number = 0;
@@ -254,6 +264,7 @@ static json_t *value_to_json(struct response_part **parts, const ProtobufCFieldD
         memcpy(&signed_number, at, sizeof signed_number);
         return json_sprintf("%" PRId64, signed_number);
     case PROTOBUF_C_TYPE_UINT32: memcpy(&small, at, sizeof small); return json_integer(small);
+    case PROTOBUF_C_TYPE_ENUM: return enum_to_json(field->descriptor, at);
     case PROTOBUF_C_TYPE_BOOL: return json_true();
     case PROTOBUF_C_TYPE_STRING: memcpy(&pointer, at, sizeof pointer); return json_string(pointer);
     case PROTOBUF_C_TYPE_BYTES: return blob_to_json(at);
@@ -266,6 +277,7 @@ static size_t size_of(ProtobufCType type)
 {
     switch ((int)type) {
     case PROTOBUF_C_TYPE_UINT32: return sizeof(uint32_t);
+    case PROTOBUF_C_TYPE_ENUM: return sizeof(int);
     case PROTOBUF_C_TYPE_BOOL: return sizeof(protobuf_c_boolean);
     default: return sizeof(uint64_t);
     }
