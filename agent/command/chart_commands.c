@@ -10,6 +10,7 @@
 
 #include "usher/command/commands.h"
 #include "usher/etcd/maintenance.h"
+#include "usher/kube/client_secrets.h"
 #include "usher/kube/kube_data.h"
 #include "usher/serve/control.h"
 #include "usher/serve/control_protocol.h"
@@ -94,6 +95,7 @@ static enum usher_exit run_secrets(const struct settings *settings, const char *
     command_harden();
     is_done =
         kube_client_init(&client, settings, -1, &err) && generated_secrets_ensure(&client, &settings->secrets, &err);
+    is_done = is_done && client_secrets_ensure(&client, &settings->secrets, &err);
     kube_client_done(&client);
     return command_end(name, is_done ? USHER_EXIT_DONE : err.exit, &err);
 }

@@ -275,7 +275,7 @@ const struct command command_table[] = {
                  "# Take a snapshot every six hours, and defragment at night\n"
                  "etcd-usher sidecar --snapshot-every=6h --snapshot-to=s3://backups/prod --defrag-at=02:00-05:00",
      .settings = SETTINGS_FOR_SIDECAR,
-     .flags = "with-init listen enable-auth"},
+     .flags = "with-init listen enable-auth users-file"},
     {.name = "install",
      .group = internal,
      .summary = "copy the launcher into a shared directory",
@@ -292,7 +292,7 @@ const struct command command_table[] = {
      .usage = "[FLAGS]",
      .examples = "etcd-usher secrets --inventory=etcd-secrets --password-secret=etcd-root",
      .settings = SETTINGS_FOR_SECRETS,
-     .flags = "inventory password-secret jwt-secret ca-secret server-secret peer-secret hosts"},
+     .flags = "inventory password-secret jwt-secret ca-secret server-secret peer-secret hosts users publish"},
     {.name = "migrate",
      .alias = "move",
      .group = internal,

@@ -112,7 +112,8 @@ static void check_secrets(const struct secrets_settings *secrets, struct usher_e
     if (secrets->inventory[0] == '\0')
         settings_problem(problems,
                          "--inventory is missing: without it, a deleted password or CA would be replaced by a new one");
-    if (!has_ca && !has_certificate && secrets->password_secret[0] == '\0' && secrets->jwt_secret[0] == '\0')
+    if (!has_ca && !has_certificate && secrets->password_secret[0] == '\0' && secrets->jwt_secret[0] == '\0' &&
+        secrets->publish[0] == '\0')
         settings_problem(problems,
                          "nothing to generate: give --password-secret, --jwt-secret, --server-secret or --peer-secret");
     if (has_ca != has_certificate || has_ca != (secrets->hosts[0] != '\0'))

@@ -56,6 +56,7 @@ static const struct {
     {&task_certificates, AS_TIME_ALLOWS}, /* warns before a certificate expires */
     {&task_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
     {&task_auth, AS_TIME_ALLOWS},         /* we have credentials: does etcd require them? */
+    {&task_users, AS_TIME_ALLOWS},        /* does etcd have the application users of --users-file? */
     {&task_grace, AS_TIME_ALLOWS},        /* reads the grace period early: the API may be down at termination */
     {&task_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
     {&task_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */

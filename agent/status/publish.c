@@ -314,6 +314,7 @@ static void fill_reports(const struct sidecar *sidecar, struct published_status 
         (void)add_warning(out, report->quota_is_near);
     (void)add_warning(out, report->disk_warning);
     (void)add_warning(out, report->auth_warning);
+    (void)add_warning(out, report->users_warning);
     if (sidecar->iteration.access != REASON_UNKNOWN)
         add_reason_warning(out, sidecar->iteration.access);
     (void)add_warning(out, report->certificate_warning);

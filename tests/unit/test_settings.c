@@ -273,6 +273,7 @@ static void help_shows_every_flag(void **state)
                                          "defrag-at",
                                          "shrink-at",
                                          "enable-auth",
+                                         "users-file",
                                          "reset-root-password"};
     char *text = NULL, *line, *rest;
     size_t length = 0, shown = 0;

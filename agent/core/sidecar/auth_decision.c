@@ -2,7 +2,7 @@
 
 /* The members and clients of another site, such as the source of a migration, may have no credentials. Without a set
  * record, any other voter may belong to one. */
-static bool has_only_our_voters(const struct auth_facts *facts)
+bool auth_has_only_our_voters(const struct auth_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
 
@@ -38,7 +38,7 @@ enum auth_action auth_decide(const struct auth_facts *facts)
     if (!facts->may_enable)
         return AUTH_WARN;
     /* Only the record can tell whether other sites are awaited. */
-    if (!has_only_our_voters(facts) || facts->record->state == RECORD_UNKNOWN ||
+    if (!auth_has_only_our_voters(facts) || facts->record->state == RECORD_UNKNOWN ||
         facts->record->state == RECORD_UNREADABLE)
         return AUTH_POSTPONE;
     return awaits_sites(facts) && !facts->has_seen_other_site ? AUTH_AWAIT_SITES : AUTH_ENABLE;

@@ -82,6 +82,8 @@ struct secrets_settings {
     char inventory[NAME_BYTES], password_secret[NAME_BYTES], ca_secret[NAME_BYTES], server_secret[NAME_BYTES],
         peer_secret[NAME_BYTES], jwt_secret[NAME_BYTES];
     char hosts[4 * SETTING_TEXT_BYTES]; /* unparsed */
+    /* JSON, unparsed (usher/kube/client_secrets.h) */
+    char users[16 * SETTING_TEXT_BYTES], publish[2 * SETTING_TEXT_BYTES];
 };
 
 struct settings {
@@ -151,6 +153,7 @@ struct settings {
     int64_t snapshot_changes_ms;        /* interval of the continuous backup; 0 = off */
     struct encoding_settings encoding;
     struct history_settings history;
+    char users_file[PATH_BYTES];
     struct s3_settings s3;
     struct restore_settings restore;
     struct secrets_settings secrets;

@@ -34,7 +34,7 @@ struct report {
     enum reason leave;                      /* leave.c: reason of the last leave decision */
 
     /* -- warnings, borrowed from the tasks: each is empty or NULL unless its condition holds -- */
-    const struct message *other_cluster_warning, *disk_warning, *auth_warning;
+    const struct message *other_cluster_warning, *disk_warning, *auth_warning, *users_warning;
     const struct message *no_space_alarm, *corrupt_alarm;
     const struct message *database_is_full;         /* why NOSPACE stays active; only on the leader, with --shrink-at */
     const struct message *quota_is_near;            /* for the local member */

@@ -35,7 +35,7 @@ struct poll_state {
     int64_t seeds_again_at_ms;    /* when an unreadable set record is next read for its client URLs */
 };
 
-enum { SIDECAR_TASKS_MAX = 32 };
+enum { SIDECAR_TASKS_MAX = 40 };
 
 struct sidecar {
     struct usher usher;

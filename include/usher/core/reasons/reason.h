@@ -47,6 +47,7 @@
 #include "usher/core/reasons/reason_store.h"
 #include "usher/core/reasons/reason_timeline.h"
 #include "usher/core/reasons/reason_undelete.h"
+#include "usher/core/reasons/reason_users.h"
 #include "usher/core/reasons/reason_versions.h"
 
 /* The sentence is what an operator reads first, so it states one fact. Explanations belong in the remedy. */
@@ -67,6 +68,7 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_HEALTH(X)                                                                                            \
     USHER_REASONS_REPORT(X)                                                                                            \
     USHER_REASONS_DISK(X)                                                                                              \
+    USHER_REASONS_USERS(X)                                                                                             \
     USHER_REASONS_ADMIN(X)                                                                                             \
     USHER_REASONS_REMOVE_MEMBER(X)                                                                                     \
     USHER_REASONS_REPLACE(X)                                                                                           \

@@ -28,6 +28,9 @@ enum auth_action {
 /* Whether to ask etcd for the state of its authentication at all. Ignores `is_enabled`. */
 bool auth_is_monitored(const struct auth_facts *facts);
 
+/* True if all voters are known to belong to this StatefulSet. Reads only `view` and `record`. */
+bool auth_has_only_our_voters(const struct auth_facts *facts);
+
 enum auth_action auth_decide(const struct auth_facts *facts);
 
 /* True if the record still awaits other sites although that wait is over. It must not resume when they leave. */

@@ -1,0 +1,178 @@
+"""--users-file: the sidecar keeps the application users in etcd."""
+import json
+import subprocess
+import time
+
+import pytest
+from bed import call
+from bed import client as plain
+from bed.process import wait_until
+from test_after_restore import prepare_restore, save_snapshot, status_of, warnings_of
+from test_tls_and_auth import Authority, secret, tls_set  # noqa: F401 (secret is a fixture)
+
+SHOP = {"password": "first-password", "readWrite": ["/shop/"], "read": ["/config/", "/shop/"]}
+
+
+@pytest.fixture(autouse=True)
+def root_logs_in():
+    plain.ROOT_PASSWORD.append("secret")
+    yield
+    plain.ROOT_PASSWORD.clear()
+
+
+def write_users(bed, users, owner="west"):
+    """Replaces the file atomically, as the kubelet does."""
+    path = bed.folder / f"{owner}-users.json"
+    path.with_suffix(".new").write_text(json.dumps({"owner": f"ns/{owner}", "users": users}))
+    path.with_suffix(".new").replace(path)
+
+
+def with_users(pods, owner="west", enables_auth=True):
+    for pod in pods:
+        pod.env_extra.update(USHER_USERS_FILE=str(pod.bed.folder / f"{owner}-users.json"), USHER_ENABLE_AUTH=str(enables_auth).lower())
+    return pods
+
+
+def allows(pod, credentials, *words):
+    return subprocess.run(["etcdctl", f"--endpoints={pod.client}", f"--user={credentials}", *words], env={"PATH": "/usr/bin"}, capture_output=True,
+                          timeout=60).returncode == 0
+
+
+def wait_for_shop(pod, password="first-password"):
+    """The anonymous write shows that authentication is enabled: until then, etcd accepts any password."""
+    wait_until(lambda: not allows(pod, "", "put", "/shop/a", "1") and allows(pod, f"shop:{password}", "put", "/shop/a", "1"), pod.sidecar.tail)
+
+
+def names(pod, kind):
+    return set(call(pod.client, f"/v3/auth/{kind}/list").get(f"{kind}s", []))
+
+
+def roles_of(pod, user):
+    return call(pod.client, "/v3/auth/user/get", {"name": user}).get("roles", [])
+
+
+def log_of(*pods):
+    return "".join((pod.folder / "sidecar.log").read_text() for pod in pods)
+
+
+def raft_index_stays(pod, seconds=4):
+    """A login is a Raft entry, like every change of a user."""
+    before = call(pod.client, "/v3/maintenance/status")["raftIndex"]
+    time.sleep(seconds)
+    return call(pod.client, "/v3/maintenance/status")["raftIndex"] == before
+
+
+def use_jwt(bed, pods):
+    key = bed.folder / "jwt.key"
+    subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True, timeout=60)
+    for pod in pods:
+        pod.etcd_flags = [*pod.etcd_flags, f"--auth-token=jwt,priv-key={key},sign-method=RS256"]
+
+
+@pytest.mark.parametrize("kind", ["gateway", "grpc-and-jwt"])
+def test_a_user_is_created_changed_restored_and_deleted(bed, secret, kind):  # noqa: F811
+    """A client certificate with a common name makes the agent use gRPC."""
+    authority = Authority(bed.folder, "ours")
+    certificate = authority.client("/O=usher" if kind == "gateway" else "/O=usher/CN=agent")
+    pod, = with_users(tls_set(bed, authority, 1, certificate, user="root", password_file=secret))
+    if kind != "gateway":
+        use_jwt(bed, [pod])
+    write_users(bed, {"shop": SHOP})
+    pod.start_and_wait()
+    wait_for_shop(pod)
+    shop = "shop:first-password"
+    assert allows(pod, shop, "get", "--prefix", "/config/")
+    assert not allows(pod, shop, "put", "/config/a", "1") and not allows(pod, shop, "get", "/shop0") and not allows(pod, shop, "get", "/shop")
+    snapshot = save_snapshot(pod)
+
+    write_users(bed, {"shop": {"password": "second-password", "readWrite": ["/config/", "/é"], "read": ["/shop/"]}})
+    shop = "shop:second-password"
+    wait_until(lambda: allows(pod, shop, "put", "/config/a", "1"), pod.sidecar.tail)
+    assert allows(pod, shop, "put", "/éa", "1") and allows(pod, shop, "get", "/shop/a")
+    assert not allows(pod, shop, "put", "/shop/a", "1") and not allows(pod, "shop:first-password", "get", "/shop/a")
+
+    users = {"shop": {"password": "second-password", "readWrite": ["/shop/"], "read": ["/other/"]}, "audit": {"password": "audit-password", "read": ["/"]}}
+    write_users(bed, users)
+    wait_until(lambda: allows(pod, "audit:audit-password", "get", "/shop/a"), pod.sidecar.tail)
+    assert not allows(pod, shop, "get", "/config/a")
+
+    prepare_restore(pod, snapshot)
+    pod.start_and_wait()
+    plain.HEADERS_OF.clear()
+    wait_for_shop(pod, "second-password")
+    wait_until(lambda: allows(pod, "audit:audit-password", "get", "/shop/a"), pod.sidecar.tail)
+
+    wait_until(lambda: raft_index_stays(pod), "the agent is idle")
+    changes = log_of(pod).count("application user")
+    del users["audit"]
+    write_users(bed, users)
+    wait_until(lambda: "deleted the application user audit" in log_of(pod), pod.sidecar.tail)
+    assert log_of(pod).count("application user") == changes + 1, "the unchanged user was written again"
+    assert names(pod, "user") == {"root", "shop"} and names(pod, "role") - {"root"} == {"etcd-usher/ns/west/shop"}
+    assert "-password" not in log_of(pod) and "users-not-applied" not in log_of(pod)
+
+
+@pytest.mark.one_version
+def test_other_users_are_left_alone(bed, secret):  # noqa: F811
+    pod, = bed.grow(with_users(bed.set(1, user="root", password_file=secret)))
+    wait_until(lambda: status_of(pod)["auth_enabled"], pod.sidecar.tail)
+    call(pod.client, "/v3/auth/role/add", {"name": "manual"})
+    for name, password in (("billing", "theirs"), ("unlisted", "theirs"), ("bare", "theirs"), ("shop", SHOP["password"])):
+        call(pod.client, "/v3/auth/user/add", {"name": name, "password": password})
+    call(pod.client, "/v3/auth/user/grant", {"user": "billing", "role": "manual"})
+
+    write_users(bed, {"billing": SHOP, "bare": SHOP, "root": SHOP, "shop": SHOP})
+    wait_for_shop(pod)  # its creation was interrupted before it had a role
+    wait_until(lambda: "the user billing" in warnings_of(pod), lambda: warnings_of(pod))
+    assert "user-not-ours" in log_of(pod)
+
+    (bed.folder / "west-users.json").write_text('{"users": {"shop": {"password": "first-password"')
+    wait_until(lambda: "not a JSON object" in warnings_of(pod), lambda: warnings_of(pod))
+    (bed.folder / "west-users.json").unlink()
+    wait_until(lambda: "application user" not in warnings_of(pod), lambda: warnings_of(pod))
+    wait_for_shop(pod)
+
+    write_users(bed, {})
+    wait_until(lambda: names(pod, "role") - {"root"} == {"manual"}, pod.sidecar.tail)
+    assert names(pod, "user") == {"root", "billing", "unlisted", "bare"} and "first-password" not in log_of(pod)
+    assert [roles_of(pod, name) for name in ("billing", "bare", "root")] == [["manual"], [], ["root"]]
+    for name in ("billing", "bare", "unlisted"):
+        call(pod.client, "/v3/auth/authenticate", {"name": name, "password": "theirs"})
+
+
+@pytest.mark.one_version
+def test_one_agent_of_three_writes(bed, secret):  # noqa: F811
+    pods = with_users(bed.set(3, user="root", password_file=secret))
+    use_jwt(bed, pods)
+    bed.grow(pods)
+    write_users(bed, {f"app-{number}": SHOP for number in range(10)} | {"shop": SHOP})
+    wait_until(lambda: "created the application user shop" in log_of(*pods), pods[0].sidecar.tail)
+    wait_for_shop(pods[2])
+    assert log_of(*pods).count("application user") == 11
+
+
+@pytest.mark.one_version
+def test_the_target_of_a_migration_takes_over_when_the_source_has_left(bed, secret):  # noqa: F811
+    write_users(bed, {"shop": SHOP, "audit": SHOP, "legacy": SHOP})
+    write_users(bed, {"shop": {**SHOP, "read": ["/east/"]}, "audit": {**SHOP, "password": "not-copied"}, "new": SHOP}, "east")
+    source, = bed.grow(with_users(bed.set(1, user="root", password_file=secret)))
+    wait_for_shop(source)
+    wait_until(lambda: "created the application user legacy" in log_of(source), source.sidecar.tail)
+    target, = with_users([bed.pod("etcd-0", "east", join=[source], bootstrap="never", user="root", password_file=secret)], "east")
+    target.flags["name"] = "east-0"
+    target.start_and_wait()
+    wait_until(lambda: "the user audit" in warnings_of(target), lambda: warnings_of(target))
+    assert "user-password-differs" in log_of(target)
+    write_users(bed, {"shop": SHOP, "audit": SHOP, "legacy": SHOP})  # the source makes another pass
+    wait_until(lambda: raft_index_stays(target), "both agents are idle")
+    assert roles_of(target, "shop") == ["etcd-usher/ns/west/shop"] and roles_of(target, "new") == ["etcd-usher/ns/east/new"]
+
+    source.stop()
+    wait_until(lambda: roles_of(target, "shop") == ["etcd-usher/ns/east/shop"], target.sidecar.tail)
+    assert allows(target, "shop:first-password", "get", "/east/a")
+    for name in ("shop", "audit", "legacy", "new"):
+        assert allows(target, f"{name}:first-password", "put", "/shop/a", "2"), name
+
+    write_users(bed, {"shop": {**SHOP, "password": "second-password"}, "audit": SHOP}, "east")
+    wait_for_shop(target, "second-password")
+    wait_until(lambda: roles_of(target, "audit") == ["etcd-usher/ns/east/audit"] and "application user" not in warnings_of(target), target.sidecar.tail)
