@@ -372,6 +372,8 @@ tls:
   generate: false
   # Extra DNS names and IP addresses for the generated certificates
   extraHosts: []
+  # Copy the CA that clients must trust to the ConfigMap NAME-client-ca, without any private key. `auth.users` does that too
+  publishCa: false
   client:
     # Serve clients over TLS
     enabled: false
@@ -441,6 +443,9 @@ auth:
   generatePassword: false
   # The agent's etcd user, which needs the root role
   user: root
+  # Application users, with the key prefixes that each may use, such as [{name: shop, readWrite: [/shop/], read: [/config/]}]. Each gets the
+  # Secret NAME-user-USER (docs/applications.md). Empty: the agent manages no users; []: it deletes those that it created
+  users: null
   # Secret with the password of this user
   existingSecret: ""
   # Key of the password in that Secret

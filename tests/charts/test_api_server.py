@@ -158,7 +158,7 @@ def test_the_notes_commands_are_commands(api, namespace):
     assert len(lines) >= 6
     env = dict(os.environ, KUBECONFIG=str(api.kubeconfig), PATH=f"{api.bin}:{os.environ['PATH']}")
     for line in lines:
-        if " exec " in line or " logs " in line or " rollout " in line:
+        if " exec " in line or " logs " in line or " rollout " in line or " run " in line:
             assert subprocess.run(line.split(" -- ")[0] + " --help >/dev/null", shell=True, env=env, timeout=60, check=False).returncode == 0, line
             continue
         done = subprocess.run(line, shell=True, env=env, timeout=60, capture_output=True, text=True, check=False)

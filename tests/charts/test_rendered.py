@@ -289,6 +289,7 @@ def test_every_setting_of_the_library_reaches_the_agent(rendered):
               "USHER_WAL_DIR", "USHER_RESTORE_BUMP", "USHER_TLS_SERVER_NAME", "USHER_REMOTE_TLS_SERVER_NAME"}
     others |= {f"USHER_S3_{name}" for name in ("ENDPOINT", "REGION", "CACERT")}  # it gives them by AWS's own names
     others |= {"USHER_S3_IDENTITY"}  # it excludes the Secret of `everything`; see test_backup_identity.py
+    others |= {"USHER_USERS_FILE"}  # test_applications.py
     others |= {"USHER_SNAPSHOT_CHANGES", "USHER_SNAPSHOT_COMPRESS", "USHER_SNAPSHOT_RECIPIENTS", "USHER_DECRYPTION_KEY"}  # test_backup_encryption.py
     assert charts.help_flags("init") | charts.help_flags("sidecar") == used | others | {"USHER_DEFRAG_AT"}  # rendered as USHER_SHRINK_AT
     assert not used & others

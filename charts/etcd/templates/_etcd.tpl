@@ -158,6 +158,7 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- $problems = append $problems "auth.generatePassword writes the key `password`: leave auth.existingSecretKey at its default" }}
 {{- end }}
 {{- $problems = concat $problems (include "etcd.jwtProblems" . | splitList "\n" | compact) }}
+{{- $problems = concat $problems (include "etcd.applicationProblems" . | splitList "\n" | compact) }}
 {{- if and $v.auth.enabled (include "etcd.enablesAuthTooEarly" .) }}
 {{- $problems = append $problems "auth.autoEnable would enable authentication before every running pod has the password. First upgrade with auth.autoEnable=false, and wait for the rollout (docs/tls.md, \"Enable authentication\")" }}
 {{- end }}

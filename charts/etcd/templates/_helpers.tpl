@@ -375,6 +375,9 @@ snapshotChanges: {{ include "etcd-usher.duration" .Values.snapshots.changes | qu
 snapshotCompress: {{ .Values.snapshots.compress | default false }}
 snapshotRecipients: {{ .Values.snapshots.recipients | default list | toJson }}
 env: {{- include "etcd.s3Env" . | nindent 2 }}
+  {{- if include "etcd.managesUsers" . }}
+  - {name: USHER_USERS_FILE, value: /etc/etcd/users/users.json}
+  {{- end }}
 restoreFrom: {{ .Values.restore.from | quote }}
 resetRootPassword: {{ .Values.restore.resetRootPassword | default false }}
 decryptionKeySecret: {{ .Values.restore.decryptionKeySecret | default "" | quote }}
@@ -382,6 +385,9 @@ volumeMounts:
   {{- include "etcd.clientTlsMounts" . | nindent 2 }}
   {{- include "etcd.snapshotMounts" . | nindent 2 }}
   {{- include "etcd.walMount" . | nindent 2 }}
+  {{- if include "etcd.managesUsers" . }}
+  - {name: users, mountPath: /etc/etcd/users, readOnly: true}
+  {{- end }}
   {{- if .Values.join.tlsSecret }}
   - {name: join-tls, mountPath: /etc/etcd/join/tls, readOnly: true}
   {{- end }}

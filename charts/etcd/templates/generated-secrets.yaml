@@ -14,6 +14,7 @@
 - --ca-secret={{ include "etcd.fullname" . }}-ca
 - {{ concat (include "etcd.dnsNames" . | fromYamlArray) (list "127.0.0.1" "::1") (.Values.tls.extraHosts | default list) | join "," | printf "--hosts=%s" | quote }}
 {{- end }}
+{{- include "etcd.applicationArgs" . }}
 {{- end }}
 
 {{- define "etcd.secretsJob" -}}
@@ -81,10 +82,13 @@ rules:
   # Kubernetes cannot restrict `create` to names.
   - {apiGroups: [""], resources: [secrets, configmaps], verbs: [create]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}], verbs: [get, update]}
-  - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $createdOnce }}, verbs: [get]}
+  {{- with $createdOnce }}{{/* a rule without names would cover all Secrets */}}
+  - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson . }}, verbs: [get]}
+  {{- end }}
   {{- with $certificates }}
   - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson . }}, verbs: [get, update]}
   {{- end }}
+  {{- with include "etcd.applicationRules" . }}{{ trim . | nindent 2 }}{{ end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -188,6 +188,11 @@ spec:
         - name: jwt-key
           secret: {secretName: {{ include "etcd.jwtSecret" . | quote }}, defaultMode: 0440, items: [{key: jwt.key, path: jwt.key}]}
         {{- end }}
+        {{- if include "etcd.managesUsers" . }}
+        # Optional, because a member must be able to start without it.
+        - name: users
+          secret: {secretName: {{ include "etcd.usersSecret" . }}, defaultMode: 0440, optional: true}
+        {{- end }}
         {{- with .Values.join.tlsSecret }}
         - name: join-tls
           secret: {secretName: {{ tpl . $ | quote }}, defaultMode: 0440}

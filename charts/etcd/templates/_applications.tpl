@@ -1,0 +1,107 @@
+{{- /* What applications get: `auth.users` and `tls.publishCa` (docs/applications.md). */}}
+
+{{- /* `auth.users` is a list, because `helm upgrade --reuse-values` cannot remove a key from a map. An empty list counts, so that the agents
+delete the last user that is removed from it. */}}
+{{- define "etcd.managesUsers" }}{{ if kindIs "slice" .Values.auth.users }}true{{ end }}{{ end }}
+
+{{- /* Kubernetes would expand $(NAME) in a prefix, so $ is written as JSON's escape. */}}
+{{- define "etcd.usersJson" }}{{ toJson .Values.auth.users | replace "$" "\\u0024" }}{{ end }}
+
+{{- define "etcd.usersSecret" }}{{ include "etcd.fullname" . }}-users{{ end }}
+{{- define "etcd.userSecretPrefix" }}{{ include "etcd.fullname" . }}-user-{{ end }}
+{{- define "etcd.clientCaMap" -}}
+{{- if and .Values.tls.client.enabled (or .Values.tls.publishCa (include "etcd.managesUsers" .)) }}{{ include "etcd.fullname" . }}-client-ca{{ end }}
+{{- end }}
+{{- define "etcd.serviceUrl" -}}
+{{ include "etcd.clientScheme" . }}://{{ include "etcd.fullname" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ int .Values.service.port }}
+{{- end }}
+
+{{- /* Where the Job reads the CA that it publishes. `kind` is Secret or ConfigMap. */}}
+{{- define "etcd.clientCaSource" -}}
+{{- toJson (dict "kind" "Secret" "name" (tpl (include "etcd.clientSecret" .) .) "key" .Values.tls.caFile) }}
+{{- end }}
+
+{{- /* Names this release in the roles that its agents create. Sites may share a namespace and a name, but not their peer URLs. The scheme and
+the port are left out, because enabling TLS changes them. */}}
+{{- define "etcd.usersOwner" -}}
+{{- $hosts := regexReplaceAll "https?://|:[0-9]+" (tpl (include "etcd.peerUrl" .) .) "" }}
+{{- printf "%s/%s/%s" .Release.Namespace (include "etcd.fullname" .) (print $hosts " " (int .Values.ordinals.start) | sha256sum | trunc 8) }}
+{{- end }}
+
+{{- /* Arguments of `etcd-usher secrets`. */}}
+{{- define "etcd.applicationArgs" -}}
+{{- $publish := dict }}
+{{- with include "etcd.clientCaMap" . }}
+{{- $publish = dict "caConfigMap" . "ca" (include "etcd.clientCaSource" $ | fromJson) }}
+{{- end }}
+{{- if include "etcd.managesUsers" . }}
+{{- $variables := dict "ETCDCTL_ENDPOINTS" (include "etcd.serviceUrl" .) }}
+{{- if .Values.tls.client.enabled }}{{ $_ := set $variables "ETCDCTL_CACERT" "/etc/etcd-client/ca.crt" }}{{ end }}
+{{- $publish = merge $publish (dict "usersSecret" (include "etcd.usersSecret" .) "userPrefix" (include "etcd.userSecretPrefix" .) "owner" (include "etcd.usersOwner" .) "variables" $variables) }}
+- {{ include "etcd.usersJson" . | printf "--users=%s" | quote }}
+{{- end }}
+{{- with $publish }}
+- {{ toJson . | printf "--publish=%s" | quote }}
+{{- end }}
+{{- end }}
+
+{{- /* The permissions that those arguments need. */}}
+{{- define "etcd.applicationRules" -}}
+{{- with include "etcd.clientCaMap" . }}
+{{- $source := include "etcd.clientCaSource" $ | fromJson }}
+- {apiGroups: [""], resources: [{{ lower $source.kind }}s], resourceNames: [{{ quote $source.name }}], verbs: [get]}
+- {apiGroups: [""], resources: [configmaps], resourceNames: [{{ . }}], verbs: [get, update]}
+{{- end }}
+{{- if include "etcd.managesUsers" . }}
+{{- $names := list (include "etcd.usersSecret" .) }}
+{{- range .Values.auth.users }}{{ $names = append $names (print (include "etcd.userSecretPrefix" $) .name) }}{{ end }}
+- {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $names }}, verbs: [get, update]}
+{{- end }}
+{{- end }}
+
+{{- /* One line for each problem. */}}
+{{- define "etcd.applicationProblems" -}}
+{{- if and (include "etcd.managesUsers" .) (not .Values.auth.enabled) }}
+auth.users needs auth.enabled (docs/applications.md)
+{{- end }}
+{{- $names := list }}
+{{- range .Values.auth.users }}
+{{- if has .name (list "root" $.Values.auth.user $.Values.join.user) }}
+auth.users: the name {{ .name }} belongs to an administrator. Give the application another name
+{{- else if not (regexMatch "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$" .name) }}
+auth.users: the name {{ quote .name }} becomes part of a Secret's name. Use up to 63 lowercase letters, digits and inner hyphens
+{{- else if has .name $names }}
+auth.users: {{ .name }} is listed twice. Put all its prefixes into one entry
+{{- end }}
+{{- $names = append $names .name }}
+{{- end }}
+{{- if ge (include "etcd.usersJson" . | len) 16384 }}
+auth.users is too large: as JSON, it must be below 16 KiB. Use fewer or shorter prefixes
+{{- end }}
+{{- if and .Values.tls.publishCa (not .Values.tls.client.enabled) }}
+tls.publishCa needs tls.client.enabled
+{{- end }}
+{{- end }}
+
+{{- /* A command line that runs etcdctl in a new pod, as the first application user. The agent's user stands in if there is none, or if etcd
+requires a client certificate. The output comes from the log, because `--attach` misses what is printed before it connects. */}}
+{{- define "etcd.clientPodCommand" -}}
+{{- $container := dict "name" "etcd-client" }}
+{{- $spec := dict "enableServiceLinks" false "automountServiceAccountToken" false "containers" (list $container) }}
+{{- $user := .Values.auth.users | default list | first }}
+{{- if and $user (not .Values.tls.client.clientCertAuth) }}
+{{- $secret := print (include "etcd.userSecretPrefix" .) $user.name }}
+{{- $_ := set $container "envFrom" (list (dict "secretRef" (dict "name" $secret))) }}
+{{- $_ := set $container "volumeMounts" (list (dict "name" "etcd" "mountPath" "/etc/etcd-client")) }}
+{{- $_ := set $spec "volumes" (list (dict "name" "etcd" "secret" (dict "secretName" $secret))) }}
+{{- else }}
+{{- $env := include "etcd.ctlCredentials" (list . (ternary "" (include "etcd.usherCertDir" .) (empty (include "etcd.usherShowsCert" .)))) }}
+{{- $_ := set $container "env" (append (fromYamlArray $env) (dict "name" "ETCDCTL_ENDPOINTS" "value" (include "etcd.serviceUrl" .))) }}
+{{- with include "etcd.clientTlsMounts" . | fromYamlArray }}{{ $_ := set $container "volumeMounts" . }}{{ end }}
+{{- with include "etcd.tlsVolumes" . | fromYamlArray }}{{ $_ := set $spec "volumes" . }}{{ end }}
+{{- end }}
+{{- with .Values.containerSecurityContext }}{{ $_ := set $container "securityContext" . }}{{ end }}
+{{- with include "etcd.podSecurityContext" . | fromYaml }}{{ $_ := set $spec "securityContext" . }}{{ end }}
+{{- with include "etcd.imagePullSecrets" . | fromYamlArray }}{{ $_ := set $spec "imagePullSecrets" . }}{{ end }}
+{{- printf "kubectl -n %s run etcd-client --attach --quiet --restart=Never --image=%s --override-type=strategic --overrides='%s' --command -- /usr/local/bin/etcdctl endpoint health >/dev/null; kubectl -n %[1]s logs etcd-client; kubectl -n %[1]s delete pod etcd-client" .Release.Namespace (include "etcd.image" .) (toJson (dict "spec" $spec)) }}
+{{- end }}
