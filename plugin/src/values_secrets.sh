@@ -73,6 +73,7 @@ certificates() {
     say "tls:"
     [ -z "$ca" ] || { say "  generate: true"; say "  extraHosts: [$(client_hosts)]"; }
     say "$values" | grep -v '^#'
+    published_ca
     file_names
     say "$values" | grep '^#'
 }
@@ -107,7 +108,8 @@ password() {
         say "# The target needs this Secret, with the user's current password. To copy it:"
         say "#   $(copy_secret_command "$secret" "$secret")"
     fi
+    application_users
     [ "$(agent_setting ENABLE_AUTH)" != true ] || more=', autoEnable: true'
     jwt_values
-    say "auth: {enabled: true, user: ${user:-root}, existingSecret: $secret, existingSecretKey: $key$more}"
+    say "auth: {enabled: true, user: ${user:-root}, existingSecret: $secret, existingSecretKey: $key$more$users_value}"
 }
