@@ -18,7 +18,7 @@ from lab.image import people
 from release import ROOT
 
 READ_ME = ("README.md", "charts/etcd/README.md", "manifests/README.md")
-ALL = (*READ_ME, "docs/across-clusters.md", "docs/backup-restore.md", "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
+ALL = (*READ_ME, "docs/across-clusters.md", "docs/applications.md", "docs/backup-restore.md", "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
        "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/migrate-manually.md",
        "docs/migration-details.md", "docs/monitoring.md",
        "docs/plugin.md", "docs/scaling.md", "docs/security.md", "docs/storage.md", "docs/tls.md", "docs/troubleshooting.md", "docs/undo-a-delete.md",

@@ -1,0 +1,103 @@
+"""docs/applications.md on pods, from a default install and from the production values."""
+import base64
+import json
+import re
+
+import guides
+import pytest
+from release import ROOT, Release
+
+pytestmark = pytest.mark.slow
+GUIDE = "docs/applications.md"
+IMAGE = "--set usher.image.repository=ghcr.io/etcd-usher/etcd-usher"
+
+
+def type_line(walk, line):
+    done = walk.shell(line)
+    assert done.returncode == 0, (line, done.stdout, done.stderr)
+    return done.stdout + done.stderr
+
+
+def start(town, namespace, folder, values=""):
+    town.kubectl("label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
+    walk = guides.Walk(GUIDE, folder, guides.kubeconfig(folder / "kubeconfig", namespace, town=town), {"APP_NAMESPACE": "default"})
+    notes = type_line(walk, f"helm install etcd charts/etcd {IMAGE} {values}")
+    release = Release(town, namespace).wait_ready(3)
+    run_client_pod(walk, notes)
+    return walk, release
+
+
+def run_client_pod(walk, notes):
+    line, = [line for line in notes.splitlines() if " run etcd-client " in line]
+    assert "is healthy" in type_line(walk, line)
+    return line
+
+
+def secret(release, name):
+    return {key: base64.b64decode(value).decode() for key, value in release.lab.get("secret", name, "-n", release.namespace)["data"].items()}
+
+
+def logs_in(walk, user, password):
+    """Reads a key in a copy of the application's pod, with these credentials."""
+    pod = {"name": "login", "image": "gcr.io/etcd-development/etcd:v3.6.18", "command": ["etcdctl", "get", "/shop/greeting"],
+           "env": [{"name": "ETCDCTL_USER", "value": user}, {"name": "ETCDCTL_PASSWORD", "value": password}]}
+    spec = json.loads(type_line(walk, "kubectl get deployment shop -o jsonpath='{.spec.template.spec}'"))
+    spec.update(restartPolicy="Never", containers=[{**spec["containers"][0], **pod, "startupProbe": None}])
+    (walk.folder / "login.json").write_text(json.dumps({"spec": spec}))
+    done = walk.shell('kubectl run login --rm --attach --restart=Never --image=unused --overrides="$(cat login.json)"')
+    return done.returncode == 0
+
+
+def test_from_a_default_install(town, namespace, tmp_path):
+    walk, release = start(town, namespace, tmp_path)
+    walk.run("1. Add the user")
+    walk.run("2. Require authentication")
+    walk.run("3. Give the Secret to the application")
+    walk.run("3. Give the Secret to the application / Check the limits")
+    assert secret(release, "etcd-user-shop").keys() == {"ETCDCTL_ENDPOINTS", "ETCDCTL_USER", "ETCDCTL_PASSWORD"}
+    assert "created the application user shop" in walk.run("Troubleshooting")
+
+
+def test_from_the_production_values(town, namespace, tmp_path):
+    walk, release = start(town, namespace, tmp_path, "-f charts/etcd/values-production.yaml")
+    assert "etcd-user-shop" in run_client_pod(walk, walk.run("1. Add the user"))
+    walk.run("3. Give the Secret to the application")
+    walk.run("3. Give the Secret to the application / Check the limits")
+    walk.run("Get the CA certificate")
+    first, pods = secret(release, "etcd-user-shop"), release.uids()
+    assert (tmp_path / "ca.crt").read_text() == first["ca.crt"] == secret(release, "etcd-server-tls")["ca.crt"]
+    for _ in range(2):
+        walk.run("Connect from another namespace")
+    assert town.get("secret", "etcd-user-shop", "-n", "default")["data"] == town.get("secret", "etcd-user-shop", "-n", namespace)["data"]
+    town.kubectl("delete", "secret", "etcd-user-shop", "-n", "default")
+
+    walk.run("Change a password")
+    assert logs_in(walk, "shop", secret(release, "etcd-user-shop")["ETCDCTL_PASSWORD"]) and not logs_in(walk, "shop", first["ETCDCTL_PASSWORD"])
+    walk.run("Change credentials without downtime")
+    assert "etcd-user-shop," not in walk.run("Remove a user")
+    type_line(walk, "kubectl annotate pods --all --overwrite users-changed=again")  # spares the kubelet's delay
+    town.wait(lambda: type_line(walk, "kubectl exec etcd-0 -c etcd -- etcdctl user list").split() == ["root", "shop-2"], "the user is deleted", 180, 3)
+    assert "hello" in type_line(walk, "kubectl exec deployment/shop -- etcdctl get /shop/greeting")
+    assert release.uids() == pods and not release.events("UserNotApplied")
+
+
+def test_a_migration_with_production_values(town, namespace, tmp_path):
+    walk, source = start(town, namespace, tmp_path, "-f charts/etcd/values-production.yaml -f users.yaml")
+    walk.env["PATH"] = f"{ROOT / 'plugin'}:{walk.env['PATH']}"
+    walk.run("3. Give the Secret to the application")
+    type_line(walk, "kubectl usher values --from town --to town >east.yaml")
+    for command in re.findall(r"^#   (.*)", (tmp_path / "east.yaml").read_text(), re.M):
+        type_line(walk, command)
+    type_line(walk, "helm install etcd-b charts/etcd -f east.yaml")
+    migrate = "kubectl usher migrate --from-set etcd --to-set etcd-b"
+    type_line(walk, f"{migrate} </dev/null")
+    assert secret(source, "etcd-b-user-shop")["ETCDCTL_PASSWORD"] == secret(source, "etcd-user-shop")["ETCDCTL_PASSWORD"]
+    type_line(walk, "sed 's/etcd-user-shop/etcd-b-user-shop/' shop.yaml | kubectl apply -f - && kubectl rollout status deployment/shop")
+
+    def owners():
+        return re.findall(r"/([^/]+)/[0-9a-f]{8}/shop", type_line(walk, "kubectl exec etcd-b-0 -c etcd -- etcdctl user get shop"))
+    assert owners() == ["etcd"]
+    type_line(walk, f"{migrate} --clients=moved")
+    town.wait(lambda: owners() == ["etcd-b"], "the target has taken the user over", 120, 2)
+    assert "hello" in type_line(walk, "kubectl exec deployment/shop -- etcdctl get /shop/greeting")
+    assert not source.events("UserNotApplied")
