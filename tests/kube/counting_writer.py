@@ -10,7 +10,7 @@ import time
 from release import client, client_address, encode
 
 TIMEOUT_S = 7  # etcd's own request timeout
-LOGIN_NEEDED = ("invalid auth token", "user name is empty", "revision of auth store is old")
+LOGIN_NEEDED = ("invalid auth token", "user name is empty", "revision of auth store is old", "permission denied")
 
 
 class CountingWriter:
