@@ -410,6 +410,13 @@ tls:
   keyFile: tls.key
   # Key of the CA certificate in the Secrets
   caFile: ca.crt
+  caBundle:
+    # ConfigMap with the CAs to trust on both ports, such as trust-manager writes. It replaces the CA in the certificates' Secrets (docs/tls.md)
+    configMap: ""
+    # Secret with those CAs, instead of a ConfigMap
+    secret: ""
+    # Key of the CAs in that ConfigMap or Secret
+    key: ca.crt
   certManager:
     # Let cert-manager issue each certificate that has no `existingSecret`
     enabled: false

@@ -145,6 +145,17 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- $problems = append $problems "autoCompaction.mode is revision, so autoCompaction.retention must be a number of revisions, such as 100000" }}
 {{- end }}
 {{- end }}
+{{- if include "etcd.hasCaBundle" . }}
+{{- if and $v.tls.caBundle.configMap $v.tls.caBundle.secret }}
+{{- $problems = append $problems "tls.caBundle has both configMap and secret: set only one" }}
+{{- end }}
+{{- if not (or $v.tls.client.enabled $v.tls.peer.enabled) }}
+{{- $problems = append $problems "tls.caBundle needs tls.client.enabled or tls.peer.enabled" }}
+{{- end }}
+{{- if include "etcd.generatedCertificates" . }}
+{{- $problems = append $problems (printf "tls.caBundle cannot be combined with the certificates of tls.generate. To trust more CAs, add them to ca.crt in the Secret %s-ca (docs/tls.md, \"Rotate the CA\")" (include "etcd.fullname" .)) }}
+{{- end }}
+{{- end }}
 {{- if and $v.tls.certManager.commonName $v.tls.client.clientCertAuth (not $v.tls.usher.existingSecret) }}
 {{- $problems = append $problems "tls.certManager.commonName with tls.client.clientCertAuth needs tls.usher.existingSecret: the agent would present the server certificate, and etcd takes its common name as a user name" }}
 {{- end }}

@@ -226,7 +226,7 @@ presents no client certificate. */}}
 {{- define "etcd.tlsVolumes" -}}
 {{- if .Values.tls.client.enabled }}
 - name: client-tls
-  secret: {secretName: {{ tpl (include "etcd.clientSecret" .) . | quote }}, defaultMode: 0440}
+  {{- include "etcd.certificateVolume" (list . (include "etcd.clientSecret" .)) | nindent 2 }}
 {{- with .Values.tls.usher.existingSecret }}
 - name: usher-tls
   secret: {secretName: {{ tpl . $ | quote }}, defaultMode: 0440}

@@ -178,7 +178,7 @@ spec:
         {{- end }}
         {{- if .Values.tls.peer.enabled }}
         - name: peer-tls
-          secret: {secretName: {{ tpl (include "etcd.peerSecret" .) . | quote }}, defaultMode: 0440}
+          {{- include "etcd.certificateVolume" (list . (include "etcd.peerSecret" .)) | nindent 10 }}
         {{- end }}
         {{- with include "etcd.migrationSignal" . }}
         - name: migration-signal
