@@ -12,7 +12,7 @@ with_etcd_secrets() { # MOUNTS, as a JSON array
         while read -r volume path mount; do
             [[ -z $volume || " $secrets " != *" $volume "* || $taken == *" $path "* ]] || mounts="${mounts%]},$mount]"
         done
-    } <<<"$(statefulset_field target '{.spec.template.spec.volumes[?(@.secret)].name}{"\n"}{range .spec.template.spec.containers[?(@.name=="etcd")].volumeMounts[*]}{.name} {.mountPath} {@}{"\n"}{end}')"
+    } <<<"$(statefulset_field target '{.spec.template.spec.volumes[?(@.secret)].name} {.spec.template.spec.volumes[?(@.name=="peer-tls")].name} {.spec.template.spec.volumes[?(@.name=="client-tls")].name}{"\n"}{range .spec.template.spec.containers[?(@.name=="etcd")].volumeMounts[*]}{.name} {.mountPath} {@}{"\n"}{end}')"
     printf %s "$mounts"
 }
 

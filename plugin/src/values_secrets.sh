@@ -46,6 +46,15 @@ file_names() { # the chart uses the same file names for client and peer TLS
     done
 }
 
+ca_bundle() {
+    local secrets map keys kind=configMap
+    [ -n "$is_chart" ] || return 0
+    IFS='|' read -r _ secrets map keys <<<"$(value_part projected | grep -E '^(client|peer)-tls[|][^|]')"
+    [ -n "$secrets" ] || return 0
+    [ -n "$map" ] || kind=secret
+    say "  caBundle: {$kind: ${map:-${secrets##* }}, key: ${keys##* }}   # the target's namespace needs this bundle too"
+}
+
 # The DNS names that clients use for the source, except those of its pods and those that the chart adds for the target.
 client_hosts() {
     local host list=''
@@ -75,6 +84,7 @@ certificates() {
     say "$values" | grep -v '^#'
     published_ca
     file_names
+    ca_bundle
     say "$values" | grep '^#'
 }
 

@@ -59,6 +59,7 @@ maps {range $own.envFrom[*]}{.configMapRef.name}{"\n"}{end}
 password {$own.env[?(@.name=="ETCD_ROOT_PASSWORD")].valueFrom.secretKeyRef.name}|{$own.env[?(@.name=="ETCD_ROOT_PASSWORD")].valueFrom.secretKeyRef.key}
 mounts {range .spec.template.spec.containers[*].volumeMounts[*]}{.mountPath}={.name}{"\n"}{end}{range .spec.template.spec.initContainers[*].volumeMounts[*]}{.mountPath}={.name}{"\n"}{end}
 volumes {range .spec.template.spec.volumes[*]}{.name}={.secret.secretName}{"\n"}{end}
+projected {range .spec.template.spec.volumes[*]}{.name}|{.projected.sources[*].secret.name}|{.projected.sources[*].configMap.name}|{.projected.sources[*].*.items[*].key}{"\n"}{end}
 usher {$usher.image}|{$usher.env[?(@.name=="USHER_USER")].value}|{$usher.env[?(@.name=="USHER_PASSWORD_FILE")].value}
 TEXT
 }
@@ -108,4 +109,6 @@ read_source_set() {
     )
     mounts=$(value_part mounts) volumes=$(value_part volumes) is_chart=''
     [ -z "$(value_part chart)" ] || is_chart=yes
+    # With tls.caBundle, the chart projects each certificate's Secret, followed by the bundle.
+    [ -z "$is_chart" ] || volumes=$(value_part projected | sed -n 's/^\([a-z]*-tls\)|\([^ |][^ |]*\).*/\1=\2/p')$'\n'$volumes
 }
