@@ -129,7 +129,7 @@ covers another Secret where there is no bundle. */}}
 {{- $signer = include "etcd.certificatesIn" (list $root $current.secret $tls.caFile) }}
 {{- $trusted := include "etcd.certificatesOfSource" (list $root $source) }}
 {{- if and (include "etcd.areDisjoint" (list $signer $trusted)) (include "etcd.readyPods" (list $root $live) | fromJson) }}
-{{ printf "%s lacks the CA of the Secret %s, so restarted pods would reject running pods. Keep that CA in tls.caBundle until every pod has a new certificate %s" ($source.configMap | default $source.secret).name $current.secret $advice }}
+{{ printf "the %s %s lacks the CA of the Secret %s, so restarted pods would reject running pods. Keep that CA in tls.caBundle until every pod has a new certificate %s" (ternary "Secret" "ConfigMap" (not $source.configMap)) ($source.configMap | default $source.secret).name $current.secret $advice }}
 {{- end }}
 {{- end }}
 {{- end }}
