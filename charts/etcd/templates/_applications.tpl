@@ -18,7 +18,9 @@ delete the last user that is removed from it. */}}
 
 {{- /* Where the Job reads the CA that it publishes. `kind` is Secret or ConfigMap. */}}
 {{- define "etcd.clientCaSource" -}}
-{{- toJson (dict "kind" "Secret" "name" (tpl (include "etcd.clientSecret" .) .) "key" .Values.tls.caFile) }}
+{{- range $kind, $source := include "etcd.caBundle" . | fromYaml }}
+{{- toJson (dict "kind" (title $kind) "name" $source.name "key" (first $source.items).key) }}
+{{- end }}
 {{- end }}
 
 {{- /* Names this release in the roles that its agents create. Sites may share a namespace and a name, but not their peer URLs. The scheme and
