@@ -1,10 +1,11 @@
 """docs/applications.md on pods, from a default install and from the production values."""
 import base64
 import json
+import re
 
 import guides
 import pytest
-from release import Release
+from release import ROOT, Release
 
 pytestmark = pytest.mark.slow
 GUIDE = "docs/applications.md"
@@ -78,3 +79,25 @@ def test_from_the_production_values(town, namespace, tmp_path):
     town.wait(lambda: type_line(walk, "kubectl exec etcd-0 -c etcd -- etcdctl user list").split() == ["root", "shop-2"], "the user is deleted", 180, 3)
     assert "hello" in type_line(walk, "kubectl exec deployment/shop -- etcdctl get /shop/greeting")
     assert release.uids() == pods and not release.events("UserNotApplied")
+
+
+def test_a_migration_with_production_values(town, namespace, tmp_path):
+    walk, source = start(town, namespace, tmp_path, "-f charts/etcd/values-production.yaml -f users.yaml")
+    walk.env["PATH"] = f"{ROOT / 'plugin'}:{walk.env['PATH']}"
+    walk.run("3. Give the Secret to the application")
+    type_line(walk, "kubectl usher values --from town --to town >east.yaml")
+    for command in re.findall(r"^#   (.*)", (tmp_path / "east.yaml").read_text(), re.M):
+        type_line(walk, command)
+    type_line(walk, "helm install etcd-b charts/etcd -f east.yaml")
+    migrate = "kubectl usher migrate --from-set etcd --to-set etcd-b"
+    type_line(walk, f"{migrate} </dev/null")
+    assert secret(source, "etcd-b-user-shop")["ETCDCTL_PASSWORD"] == secret(source, "etcd-user-shop")["ETCDCTL_PASSWORD"]
+    type_line(walk, "sed 's/etcd-user-shop/etcd-b-user-shop/' shop.yaml | kubectl apply -f - && kubectl rollout status deployment/shop")
+
+    def owners():
+        return re.findall(r"/([^/]+)/[0-9a-f]{8}/shop", type_line(walk, "kubectl exec etcd-b-0 -c etcd -- etcdctl user get shop"))
+    assert owners() == ["etcd"]
+    type_line(walk, f"{migrate} --clients=moved")
+    town.wait(lambda: owners() == ["etcd-b"], "the target has taken the user over", 120, 2)
+    assert "hello" in type_line(walk, "kubectl exec deployment/shop -- etcdctl get /shop/greeting")
+    assert not source.events("UserNotApplied")
