@@ -146,6 +146,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     /* A missing file is not an empty list: the kubelet mounts an empty directory until the Secret exists. */
     if (file_stamp == 0 || !is_responsible(iteration)) {
         message_clear(&memory->warning);
+        memory->file_stamp = 0; /* another agent may apply an older file meanwhile */
         return;
     }
     auth_is_enabled = iteration_last_status(iteration)->auth_is_enabled;
