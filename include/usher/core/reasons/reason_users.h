@@ -3,7 +3,7 @@
 
 #define USHER_REASONS_USERS(X)                                                                                         \
     X(680, USER_NOT_OURS, "user-not-ours", "Application users",                                                        \
-      "an application user was left unchanged: the agent did not create it, or it has the role root",                  \
+      "an application user was left unchanged: the agent did not create it, or it is a root user",                     \
       "choose another name in auth.users. Or run `etcdctl user delete NAME`, which locks out its present clients; "    \
       "the agent then creates it (docs/applications.md)")                                                              \
     X(681, USER_PASSWORD_DIFFERS, "user-password-differs", "Application users",                                        \
