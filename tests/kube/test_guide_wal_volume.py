@@ -43,7 +43,8 @@ def lose(release, volume, *pods):
     """Returns when each pod has a successor, with a new claim for this volume only."""
     before, names = claim_uids(release), [f"{volume}-{pod}" for pod in pods]
     release.kubectl("delete", "pvc", *names, "--wait=false")
-    release.end_pods(*pods, "--grace-period=0", "--force")
+    # After --force, the old agent may still run when its volume is deleted, and react before its successor does.
+    release.end_pods(*pods, *(["--grace-period=0", "--force"] if pods == PODS else []))
     release.lab.wait(lambda: all(claim_uids(release).get(name, before[name]) != before[name] for name in names), f"new claims {names}", 180)
 
 
