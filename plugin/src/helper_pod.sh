@@ -54,7 +54,8 @@ helper_pod_manifest() {
     printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200,"hostname":"%s-0","subdomain":"%s"' "$to_set" "$(helper_part service)"
     printf ',"readinessGates":[{"conditionType":"etcd-usher.io/never"}]' # never ready, so it gets no client traffic
     # A first pod that waits for the migration has a node already. Its anti-affinity could keep this pod off every node.
-    [ "$command" != migrate ] || field nodeName "$(kubectl_target get pod "$to_set-0" --ignore-not-found -o 'jsonpath={.spec.nodeName}' | sed 's/..*/"&"/')"
+    name=$([ "$command" != migrate ] || pods_of target | sed -n 1p)
+    [ -z "$name" ] || field nodeName "$(kubectl_target get pod "$name" --ignore-not-found -o 'jsonpath={.spec.nodeName}' | sed 's/..*/"&"/')"
     printf ',"enableServiceLinks":false,"automountServiceAccountToken":false,"terminationGracePeriodSeconds":1'
     for name in serviceAccountName dnsPolicy; do field $name "$(helper_part $name | sed 's/..*/"&"/')"; done
     for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(helper_part $name)"; done

@@ -79,15 +79,12 @@ wait_for_pod_deletion() { # QUORUM
 
 scale_site() { print_and_run_kubectl "$1" scale statefulset "$(set_of "$1")" --replicas="$2"; }
 
-start_site() { # SITE REPLICAS
-    scale_site "$1" "$2" || return
-    give_signal "$1" || fail "cannot create the ConfigMap that starts the pods of $(set_of "$1"); see kubectl's error above. $state"
-}
+let_pods_start() { give_signal "$gaining" || fail "cannot create the ConfigMap that starts the pods of $(set_of "$gaining"); see kubectl's error above. $state"; }
 
 take_step() { # STEP NUMBER MEMBER QUORUM
     case $1 in
         prepare) prepare && prepared=prepared ;;
-        scale-target) [ "$gaining" = source ] || delete_helper_pod; both_sites_run=yes; start_site "$gaining" "$2" ;;
+        scale-target) [ "$gaining" = source ] || delete_helper_pod; both_sites_run=yes; scale_site "$gaining" "$2" && let_pods_start ;;
         scale-source) scale_site "$losing" "$2" ;;
         handover) say "  etcd-usher transfer-leader ${3/#-/NEW-MEMBER}"; [ -n "$dry" ] || within_seconds 90 usher_indented handover "$3" ;;
         retire) say "  etcd-usher remove-member ${3/#-/OLD-MEMBER}"; [ -n "$dry" ] || { wait_for_pod_deletion "$4"; within_seconds 90 usher_indented retire "$3"; } ;;
@@ -169,6 +166,8 @@ migrate_command() {
     while :; do
         words=$(next) || exit
         case " $words" in *' source=0:'* | *' target=0:'*) both_sites_run='' ;; *) both_sites_run=yes ;; esac
+        # Pods that run already may have lost their signal, and could not restart.
+        [[ -n $last_step || " $words" == *' target=0:'* ]] || let_pods_start
         # shellcheck disable=SC2086 # each of these expands to zero or more words
         ask_for_step $words $prepared $moved $back ${dry:+--dry-run}
         follow_answer

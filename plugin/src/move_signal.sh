@@ -71,7 +71,9 @@ give_signal() { # SITE
 withdraw_signal() { # SITE
     local name
     name=$(signal_of "$1") || return
-    [ -z "$name" ] || kubectl_at "$1" delete configmap "$name" --ignore-not-found >/dev/null
+    [ -z "$name" ] || { kubectl_at "$1" delete configmap "$name" --ignore-not-found >/dev/null; return; }
+    # A detached site keeps the signal of an earlier migration. Most sources have none, so a missing permission is no error.
+    kubectl_at "$1" delete configmap "$(set_of "$1")-may-start" --ignore-not-found >/dev/null 2>&1 || true
 }
 
 # Warns if the target's release has a revision with fewer replicas than it is about to run.

@@ -195,7 +195,7 @@ values_command() {
     say "fullnameOverride: $new   # differs from $set, so that the members of both have distinct DNS names"
     say "annotations: {etcd-usher.io/from-set: $set}"
     say "replicaCount: $((replicas > 0 ? replicas : 3))"
-    say "scaledBy: kubectl   # \`helm upgrade\` keeps the current number of replicas"
+    say "scaledBy: kubectl   # \`helm upgrade\` keeps the current number of replicas, but at least replicaCount while join is set"
     usher_values
     image_values
     typed_values
