@@ -521,6 +521,16 @@ def notes(tmp_path):
     return lambda *words: charts.only(charts.objects(*words, chart=str(chart)), "Notes")["text"]
 
 
+@pytest.mark.parametrize("values, source", [
+    ("tls.generate=true", "secret etcd-server-tls -o jsonpath='{.data.ca\\.crt}' | base64 -d"),
+    ("tls.certManager.enabled=true,tls.caBundle.configMap=trust", "configmap trust -o jsonpath='{.data.ca\\.crt}'")])
+def test_the_notes_and_the_job_take_the_ca_that_the_members_trust(notes, values, source):
+    words = ("--set", f"tls.client.enabled=true,{values}")
+    assert f"\n\n  kubectl -n default get {source} >ca.crt\n" in notes(*words)
+    job = charts.only(charts.objects(*words, "--set", "tls.publishCa=true"), "Job")
+    assert f'"name":"{source.split()[1]}"' in job["spec"]["template"]["spec"]["containers"][0]["args"][-1]
+
+
 def test_notes_say_what_to_type_next(notes):
     text = notes("--set", "replicaCount=3")
     for line in ("kubectl -n default rollout status statefulset/etcd", "helm -n default test etcd --logs",
