@@ -97,6 +97,8 @@ static const struct {
     {"StaleDataArchived", .sentence = "the agent has archived this member's old data on its volume"},
     {"Stayed", .sentence = "this member stays in the cluster, and keeps its data"},
     {"TwoClusters", .reason = "two-clusters"},
+    {"UserApplied", .sentence = "the agent has created, changed or deleted an application user in etcd"},
+    {"UserNotApplied", .sentence = "an application user in etcd differs from the configured one"},
     {"VoterAdded", .reason = "add-voter"},
 };
 
