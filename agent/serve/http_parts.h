@@ -6,6 +6,7 @@
 
 #include "usher/serve/probe_verdict.h"
 #include "usher/serve/serve.h"
+#include "usher/util/deadline.h"
 #include "usher/util/net_clients.h"
 
 struct connection_entry { /* one connection */
@@ -35,7 +36,7 @@ struct http_server {
     struct net_clients_cache connected;
     struct http_counters counters;
     unsigned waiting;
-    int64_t swept_at_ms;
+    struct deadline sweep_at;
     bool is_terminating;
     struct connection_entry entries[HTTP_CONNECTIONS_MAX];
 };

@@ -9,7 +9,7 @@
 #include "http_parts.h"
 #include "usher/util/deadline.h"
 
-enum { CONNECTION_MEMORY_BYTES = 8 * 1024, SWEEP_MS = 500, LIBRARY_IDLE_SECONDS = 15 };
+enum { CONNECTION_MEMORY_BYTES = 8 * 1024, SWEEP_PAUSE_MS = 250, LIBRARY_IDLE_SECONDS = 15 };
 
 static void resume(struct http_server *server, struct connection_entry *entry)
 {
@@ -122,19 +122,25 @@ static void on_connection(void *self, struct MHD_Connection *connection, void **
 
 /* -- timeouts -- */
 
-static void sweep(struct http_server *server, int64_t now_ms)
+/* Ends the connections whose limit has passed. Returns when the next one's can pass, also if it is not open yet. */
+static int64_t sweep(struct http_server *server, int64_t now_ms)
 {
+    int64_t leave_limit_ms = server->parts.leave_limit_ms;
+    int64_t next_ms = now_ms + (leave_limit_ms < HTTP_REQUEST_MS ? leave_limit_ms : HTTP_REQUEST_MS);
+
     for (size_t i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
         struct connection_entry *entry = &server->entries[i];
+        int64_t due_ms = entry->since_ms + (entry->is_suspended ? leave_limit_ms : HTTP_REQUEST_MS);
         if (entry->fd < 0 || entry->is_shut_down)
             continue;
-        if (entry->is_suspended) {
-            if (now_ms - entry->since_ms >= server->parts.leave_limit_ms)
-                resume(server, entry);
-        } else if (now_ms - entry->since_ms >= HTTP_REQUEST_MS) {
+        if (now_ms < due_ms)
+            next_ms = due_ms < next_ms ? due_ms : next_ms;
+        else if (entry->is_suspended)
+            resume(server, entry);
+        else
             shut_down(server, entry);
-        }
     }
+    return next_ms > now_ms + SWEEP_PAUSE_MS ? next_ms : now_ms + SWEEP_PAUSE_MS;
 }
 
 int http_server_fd(const struct http_server *server) { return server->epoll_fd; }
@@ -142,11 +148,11 @@ int http_server_fd(const struct http_server *server) { return server->epoll_fd; 
 int http_server_wait_ms(struct http_server *server)
 {
     MHD_UNSIGNED_LONG_LONG library_ms;
-    int wait_ms = server->counters.connections > 0 ? SWEEP_MS : -1;
+    int64_t wait_ms = server->counters.connections > 0 ? deadline_left_ms(server->sweep_at) : -1;
     if (MHD_get_timeout(server->daemon, &library_ms) == MHD_YES &&
         (wait_ms < 0 || library_ms < (MHD_UNSIGNED_LONG_LONG)wait_ms))
-        wait_ms = (int)(library_ms > SWEEP_MS ? SWEEP_MS : library_ms);
-    return wait_ms;
+        wait_ms = library_ms > HTTP_REQUEST_MS ? HTTP_REQUEST_MS : (int64_t)library_ms;
+    return (int)wait_ms;
 }
 
 void http_server_run(struct http_server *server)
@@ -156,13 +162,8 @@ void http_server_run(struct http_server *server)
     /* Out of connections or descriptors, the library listens again only in its next run, which no event triggers. */
     if (server->counters.connections == 0 && before > 0)
         (void)MHD_run(server->daemon);
-    if (server->counters.connections == 0)
-        return;
-    int64_t now_ms = monotonic_ms();
-    if (now_ms - server->swept_at_ms < SWEEP_MS / 2)
-        return;
-    server->swept_at_ms = now_ms;
-    sweep(server, now_ms);
+    if (server->counters.connections > 0 && deadline_is_over(server->sweep_at))
+        server->sweep_at.at_ms = sweep(server, monotonic_ms());
 }
 
 /* -- creation and destruction -- */
