@@ -171,8 +171,16 @@ static void send_once(struct etcd_client *client, const char *address, const cha
     (void)http_batch_run(batch, true);
 }
 
+/* A login that takes longer goes on in the background. */
+static bool log_in(struct etcd_client *client, const char *address, struct deadline deadline)
+{
+    return etcd_client_authenticate(client, &address, 1,
+                                    deadline_left_ms(deadline_earlier(deadline, deadline_in_ms(COMMAND_LOGIN_MS))));
+}
+
 /* Logs in again if etcd rejected the token, and so did not execute the call. Returns true for a new token. */
-static bool renew_rejected_token(struct etcd_client *client, const char *address, const struct plain_response *answer)
+static bool renew_rejected_token(struct etcd_client *client, const char *address, const struct plain_response *answer,
+                                 struct deadline deadline)
 {
     char message[PROBLEM_BYTES];
     enum etcd_refusal refusal;
@@ -183,7 +191,7 @@ static bool renew_rejected_token(struct etcd_client *client, const char *address
     if (!etcd_refusal_is_about_token(refusal))
         return false;
     etcd_client_token_refused(client, address);
-    return etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
+    return log_in(client, address, deadline);
 }
 
 /* The user may exist only in v3. The v2 API then rejects it even for keys that anonymous clients may read. */
@@ -207,8 +215,8 @@ void etcd_client_plain_call(void *client, const char *address, const char *path,
         send_v2(client, address, path, deadline, out);
         return;
     }
-    (void)etcd_client_authenticate(client, &address, 1, COMMAND_LOGIN_MS);
+    (void)log_in(client, address, deadline);
     send_once(client, address, path, body, NULL, deadline, out);
-    if (renew_rejected_token(client, address, out))
+    if (renew_rejected_token(client, address, out, deadline))
         send_once(client, address, path, body, NULL, deadline, out);
 }

@@ -48,7 +48,7 @@ struct maintenance_api {
     /* Checks whether any member has keys in the v2 API. TRI_NO if one responds and has none. TRI_UNKNOWN if that API is
      * disabled (the default), even if v2 data remains. */
     enum tri (*has_v2_keys)(void *self, const char *const *addresses, size_t count, struct deadline deadline);
-    /* Sends one request to one member in etcd's own JSON, for `import-v2` and the maintenance lock. A NULL `body` is a
+    /* Sends one request to one member in etcd's own JSON, including a login within `deadline`. A NULL `body` is a
      * GET on the v2 API, which may return the whole store. It may be sent twice, so writes must be idempotent. */
     void (*raw_request)(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
                         struct plain_response *out);
