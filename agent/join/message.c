@@ -63,7 +63,7 @@ static void add_data_hint(const struct join_facts *facts, struct bounded_text *t
 
     if (!facts->has_api)
         bounded_text_add_c(text, "First check that the data disk of each machine is mounted. ");
-    for (size_t i = 0; i < facts->record->slot_count; i++) {
+    for (size_t i = 0; facts->record != NULL && i < facts->record->slot_count; i++) {
         const struct record_slot *slot = &facts->record->slots[i];
         if (!slot->has_left || slot->is_empty || strcmp(slot->name, facts->settings.slot_name) == 0)
             continue;
