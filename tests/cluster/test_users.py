@@ -152,6 +152,25 @@ def test_one_agent_of_three_writes(bed, secret):  # noqa: F811
 
 
 @pytest.mark.one_version
+def test_a_leader_checks_the_users_again_in_each_term(bed, secret):  # noqa: F811
+    """The second pod has not received the new file yet, and applies its older one while it leads."""
+    first, second = with_users(bed.set(2, user="root", password_file=secret))
+    with_users([second], "late")
+    write_users(bed, {})
+    (bed.folder / "west-users.json").replace(bed.folder / "late-users.json")
+    write_users(bed, {"shop": SHOP})
+    bed.grow([first, second])
+    wait_for_shop(first)
+
+    def transfer(leader, to):
+        call(leader.client, "/v3/maintenance/transfer-leadership", {"targetID": call(to.client, "/v3/maintenance/status")["header"]["member_id"]})
+    transfer(first, second)
+    wait_until(lambda: "deleted the application user shop" in log_of(second), second.sidecar.tail)
+    transfer(second, first)
+    wait_for_shop(first)
+
+
+@pytest.mark.one_version
 def test_the_target_of_a_migration_takes_over_when_the_source_has_left(bed, secret):  # noqa: F811
     write_users(bed, {"shop": SHOP, "audit": SHOP, "legacy": SHOP})
     write_users(bed, {"shop": {**SHOP, "read": ["/east/"]}, "audit": {**SHOP, "password": "not-copied"}, "new": SHOP}, "east")
