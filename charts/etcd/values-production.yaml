@@ -8,7 +8,7 @@ auth:
   enabled: true
   generatePassword: true
   autoEnable: true
-  jwt: {enabled: auto}   # JWT for a new release; `helm upgrade` keeps the current tokens. Under Argo CD, set true or false
+  jwt: {enabled: auto}   # `helm install` uses JWTs, and an upgrade keeps the current tokens. Under Argo CD, set true for JWTs
 etcdctlEnv: true
 
 autoCompaction: {mode: periodic, retention: 1h}

@@ -458,7 +458,7 @@ auth:
   # Key of the password in that Secret
   existingSecretKey: password
   jwt:
-    # With `auth.enabled`: etcd issues JWTs, which every member accepts, instead of simple tokens. `auto`: a new release gets JWTs, and `helm upgrade` keeps the current kind. Under Argo CD, set true or false
+    # With `auth.enabled`: etcd issues JWTs, which every member accepts, instead of simple tokens. `auto`: `helm install` uses JWTs, `helm upgrade` keeps the current kind, and Argo CD and `helm template` use simple tokens
     enabled: false
     # Secret with the signing key (HS256) in `jwt.key`. Empty: create a Secret with a random key
     existingSecret: ""

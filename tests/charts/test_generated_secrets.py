@@ -15,7 +15,7 @@ LEAVES = ("etcd-server-tls", "etcd-peer-tls")
 class Job:
     def __init__(self, api, space, folder, *values):
         self.api, self.space, self.folder = api, space, folder
-        found = charts.objects(*PRODUCTION, "--namespace", space, *values)
+        found = charts.objects(*PRODUCTION, "--namespace", space, "--set", "auth.jwt.enabled=true", *values)
         self.arguments = job_arguments(found)
         self.kubectl("apply", "-f", "-", input=in_one([charts.only(found, kind, "etcd-secrets") for kind in ("ServiceAccount", "Role", "RoleBinding")]))
         cluster = json.loads(self.kubectl("config", "view", "--raw", "--flatten", "-o", "json"))["clusters"][0]["cluster"]

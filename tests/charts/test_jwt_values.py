@@ -17,17 +17,15 @@ def token_flags(pod):
 
 
 @pytest.mark.parametrize("values, flags, secret", [
-    ("replicaCount=3", [FLAG], "etcd-jwt"),
-    ("auth.jwt.ttl=1h30m,auth.jwt.existingSecret=own", [FLAG.replace("5m", "1h30m")], "own"),
-    (f"{JOIN},auth.jwt.existingSecret=own", [FLAG], "own"),
-    (f"{JOIN},auth.jwt.enabled=false", [], None),
-    ("image.tag=v3.4.45", [], None),
+    ("replicaCount=3", [], None),
+    (JOIN, [], None),
+    ("auth.jwt.enabled=true", [FLAG], "etcd-jwt"),
+    ("auth.jwt.enabled=true,auth.jwt.ttl=1h30m,auth.jwt.existingSecret=own", [FLAG.replace("5m", "1h30m")], "own"),
     ("auth.jwt=null", [], None),
-    ("auth.enabled=false,auth.autoEnable=false", [], None),
-    ("extraArgs={--auth-token=simple}", ["--auth-token=simple"], None),
-    ("extraEnv[0].name=ETCD_AUTH_TOKEN,extraEnv[0].value=simple", [], None),
+    ("auth.jwt.enabled=true,auth.enabled=false,auth.autoEnable=false", [], None),
 ])
 def test_the_flag_and_its_key(values, flags, secret):
+    """As Argo CD renders it: the release may be running with simple tokens."""
     found = charts.objects(*PRODUCTION, "--set", values)
     pod = charts.pod_of(found)
     assert token_flags(pod) == flags
@@ -38,13 +36,34 @@ def test_the_flag_and_its_key(values, flags, secret):
 
 @pytest.mark.parametrize("values, expected", [
     ("auth.jwt.enabled=true,extraArgs={--auth-token=simple}", "remove one of the two"),
-    (JOIN, "auth.jwt.existingSecret"),
     ("auth.jwt.ttl=1d", "ttl"),
     ("auth.jwt.ttl=0m", "ttl"),
     ("auth.jwt.enabled=always", "enabled"),
 ])
 def test_unusable_values_are_refused(values, expected):
     assert expected in charts.refusal(*PRODUCTION, "--set", values)
+
+
+def install_dry_run(api, values):
+    """The namespace does not exist, as with --create-namespace."""
+    return helm(api, "install", "etcd", charts.CHART, "-n", "not-created-yet", "--dry-run=server", *PRODUCTION, "--set", values)
+
+
+@pytest.mark.parametrize("values, uses_jwt", [
+    ("replicaCount=3", True),
+    (f"{JOIN},auth.jwt.existingSecret=own", True),
+    (f"{JOIN},auth.jwt.enabled=false", False),
+    ("image.tag=v3.4.45", False),
+    ("extraArgs={--auth-token=simple}", False),
+    ("extraEnv[0].name=ETCD_AUTH_TOKEN,extraEnv[0].value=simple", False),
+])
+def test_a_new_release_gets_jwt(api, values, uses_jwt):
+    assert (FLAG in install_dry_run(api, values)) == uses_jwt
+
+
+def test_a_new_site_must_name_its_tokens(api):
+    with pytest.raises(AssertionError, match="auth.jwt.existingSecret"):
+        install_dry_run(api, JOIN)
 
 
 @pytest.mark.parametrize("installed, flags", [("false", []), ("auto", [FLAG])])

@@ -50,7 +50,7 @@ def test_a_changed_job_has_another_name():
 
 
 def test_named_secrets_are_not_generated():
-    found = charts.objects(*PRODUCTION, "--set", "tls.client.existingSecret=s,tls.peer.existingSecret=p,auth.existingSecret=a,auth.jwt.existingSecret=j")
+    found = charts.objects(*PRODUCTION, "--set", "tls.client.existingSecret=s,tls.peer.existingSecret=p,auth.existingSecret=a")
     assert not {"Job", "CronJob"} & kinds(found)
 
 
@@ -61,7 +61,7 @@ def test_cert_manager_without_an_issuer_gets_its_own_ca():
     for name in ("etcd-server-tls", "etcd-peer-tls"):
         issuer = charts.only(found, "Certificate", name)["spec"]["issuerRef"]["name"]
         assert charts.only(found, "Issuer", issuer)["spec"] == {"ca": {"secretName": ca["secretName"]}}
-    assert [argument for argument in job_arguments(found) if "-secret=" in argument] == ["--password-secret=etcd-auth", "--jwt-secret=etcd-jwt"]
+    assert [argument for argument in job_arguments(found) if "-secret=" in argument] == ["--password-secret=etcd-auth"]
 
 
 @pytest.mark.parametrize("values, window", [

@@ -85,7 +85,7 @@ class Sites:
         self.env = {"PATH": f"{os.path.dirname(kubectl)}:{os.environ['PATH']}", "HOME": str(folder), "KUBECONFIG": str(folder / "config"), "BASH_COMPAT": "3.2"}
 
     def install_source(self, *words):
-        self.source = charts.objects("-n", "prod", "-f", PRODUCTION, "--set", "usher.image.repository=mine/usher", *words)
+        self.source = charts.objects("-n", "prod", "-f", PRODUCTION, "--set", "usher.image.repository=mine/usher,auth.jwt.enabled=true", *words)
         self.west.objects += self.source + [{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": "prod", "uid": "1"}, "type": kind,
                                              "data": encoded(data)} for name, (kind, data) in SECRETS.items()]
 

@@ -13,14 +13,21 @@ deleted with --cascade=orphan. */}}
 {{- end }}
 {{- end }}
 
-{{- /* True if the chart configures JWT. With `auto`, a running release keeps its kind of tokens. etcd 3.4 keeps simple tokens, because
-it rejects a login that carries an expired token, as those of the Go client do. */}}
+{{- /* True if `lookup` works. An API server answers with a list object, even for a namespace that does not exist yet. */}}
+{{- define "etcd.seesCluster" -}}{{ if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}{{- end }}
+
+{{- /* True if the chart configures JWT. With `auto`, a running release keeps its kind of tokens, and so does one that may be running: without
+`lookup`, a release is not known to be new. etcd 3.4 keeps simple tokens, because it rejects a login that carries an expired token, as those of
+the Go client do. */}}
 {{- define "etcd.usesJwt" -}}
 {{- $mode := include "etcd.jwtMode" . }}
 {{- if eq $mode "true" }}true
 {{- else if and (eq $mode "auto") (not (include "etcd.setsFlag" (list . "auth-token"))) }}
-{{- $running := include "etcd.runningPodSpec" . }}
-{{- if or (and (not $running) (not (regexMatch "^v?3[.]4([.-]|$)" (toString .Values.image.tag)))) (contains "priv-key=/etc/etcd/jwt/jwt.key" $running) }}true{{ end }}
+{{- with include "etcd.runningPodSpec" . }}
+{{- if contains "priv-key=/etc/etcd/jwt/jwt.key" . }}true{{ end }}
+{{- else }}
+{{- if and (include "etcd.seesCluster" $) (not (regexMatch "^v?3[.]4([.-]|$)" (toString $.Values.image.tag))) }}true{{ end }}
+{{- end }}
 {{- end }}
 {{- end }}
 
