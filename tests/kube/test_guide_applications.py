@@ -52,6 +52,7 @@ def test_from_a_default_install(town, namespace, tmp_path):
     walk, release = start(town, namespace, tmp_path)
     walk.run("1. Add the user")
     walk.run("2. Require authentication")
+    walk.run("2. Require authentication / See the refusal")
     walk.run("3. Give the Secret to the application")
     walk.run("3. Give the Secret to the application / Check the limits")
     assert secret(release, "etcd-user-shop").keys() == {"ETCDCTL_ENDPOINTS", "ETCDCTL_USER", "ETCDCTL_PASSWORD"}

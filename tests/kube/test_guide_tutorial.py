@@ -84,7 +84,12 @@ def test_the_tutorial_shows_the_real_output(town, namespace, tmp_path):
     reader.run("6. Undo a delete / Delete the keys")
     reader.run("6. Undo a delete / Find the revision")
     reader.run("6. Undo a delete / Bring the keys back")
+    application = guides.Walk("docs/applications.md", tmp_path, reader.env, {})
+    for step in ("1. Add the user", "2. Require authentication", "3. Give the Secret to the application"):
+        application.run(step)
     reader.run("7. Clean up / Uninstall")
+    reader.run("7. Clean up / If you connected an application")
+    town.wait(lambda: not release.kubectl("get", "pods", "-o", "name"), "the application's pod is gone", 120)
     left = release.kubectl("get", "all,pvc,configmap,secret,role,rolebinding,serviceaccount", "-o", "name").split()
     assert sorted(left) == ["configmap/kube-root-ca.crt", "serviceaccount/default"]
 
