@@ -71,9 +71,12 @@ give_signal() { # SITE
 withdraw_signal() { # SITE
     local name
     name=$(signal_of "$1") || return
-    [ -z "$name" ] || { kubectl_at "$1" delete configmap "$name" --ignore-not-found >/dev/null; return; }
-    # A detached site keeps the signal of an earlier migration. Most sources have none, so a missing permission is no error.
-    kubectl_at "$1" delete configmap "$(set_of "$1")-may-start" --ignore-not-found >/dev/null 2>&1 || true
+    if [ -z "$name" ]; then
+        # A detached site keeps the signal of an earlier migration. Most sources have none, so they need no access to ConfigMaps.
+        name=$(set_of "$1")-may-start
+        [ -n "$(object_uid "$1" configmap "$name" 2>/dev/null)" ] || return 0
+    fi
+    kubectl_at "$1" delete configmap "$name" --ignore-not-found >/dev/null
 }
 
 # Warns if the target's release has a revision with fewer replicas than it is about to run.

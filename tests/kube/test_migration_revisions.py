@@ -68,11 +68,15 @@ class Target(Release):
         return {name: (pod["metadata"].get("deletionTimestamp"), [status.get("containerID") for status in pod["status"]["containerStatuses"]])
                 for name, pod in self.pods().items()}
 
+    def has_signal(self):
+        return bool(self.kubectl("get", "configmap", SIGNAL, "--ignore-not-found"))
+
+    def waiting_pods(self):
+        blocked = {event["involvedObject"]["uid"] for event in self.lab.items("events", self.namespace) if SIGNAL in event.get("message", "")}
+        return [name for name, uid in self.uids().items() if uid in blocked]
+
     def wait_until_pods_wait(self):
-        def waiting():
-            blocked = {event["involvedObject"]["uid"] for event in self.lab.items("events", self.namespace) if SIGNAL in event.get("message", "")}
-            return [uid for uid in self.uids().values() if uid in blocked]
-        self.lab.wait(lambda: len(waiting()) == 3, "three pods wait for the signal", 120)
+        self.lab.wait(lambda: len(self.waiting_pods()) == 3, "three pods wait for the signal", 120)
 
 
 @pytest.fixture
@@ -118,7 +122,7 @@ def test_a_synced_target_waits_again_after_the_migration_is_rolled_back(sites):
     target.sync()
     target.wait_until_pods_wait()
     assert f"create configmap {SIGNAL}" in target.migrate("--dry-run")
-    assert not target.kubectl("get", "configmap", SIGNAL, "--ignore-not-found")
+    assert not target.has_signal()
     target.migrate()
     target.migrate("--back", "--clients=moved")
     target.sync()
@@ -135,4 +139,31 @@ def test_a_synced_target_waits_again_after_the_migration_is_rolled_back(sites):
     owners = target.lab.get("configmap", SIGNAL, "-n", target.namespace)["metadata"]["ownerReferences"]
     assert [owner["name"] for owner in owners] == ["etcd-b", "etcd-b-usher"]
     target.kubectl("delete", "statefulset/etcd-b", "configmap/etcd-b-usher")
-    target.lab.wait(lambda: not target.kubectl("get", "configmap", SIGNAL, "--ignore-not-found"), "the signal is deleted with its owners", 60)
+    target.lab.wait(lambda: not target.has_signal(), "the signal is deleted with its owners", 60)
+
+
+@pytest.mark.parametrize("sites", [3], indirect=True, ids=["helm3"])
+def test_an_interrupted_migration_restores_the_signal_and_a_detached_site_loses_it(sites):
+    """The ordinals start at 5, so no pod etcd-b-0 can lend its node to the preflight checks."""
+    source, target = sites
+    writer = target.write([source])
+    assert target.render("install", "--set", "ordinals.start=5").returncode == 0
+    target.wait_until_pods_wait()
+    assert target.person.types("migrate", *SITES, killed_when=target.has_signal)[0] is None
+    assert "The migration is paused" in target.migrate()
+    target.wait_ready(3)
+
+    target.kubectl("delete", "configmap", SIGNAL)
+    uid = target.uid("etcd-b-6")
+    target.end_pods("etcd-b-6")
+    target.lab.wait(lambda: target.uids().get("etcd-b-6", uid) != uid and "etcd-b-6" in target.waiting_pods(), "the successor waits for the signal", 120)
+    target.migrate("--clients=moved")
+    assert target.has_signal()
+    target.check(3)
+
+    assert target.render("upgrade", "--wait", "--set", "ordinals.start=5", "--set-json", "join.endpoints=[]").returncode == 0
+    target.kubectl("rollout", "status", f"statefulset/{target.name}", "--timeout=300s", limit=320)
+    assert target.has_signal()
+    target.migrate("--back", "--clients=moved")
+    assert not target.has_signal()
+    source.check(3, writer)
