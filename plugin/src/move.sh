@@ -175,14 +175,27 @@ migrate_command() {
     done
 }
 
-finish() {
-    withdraw_signal "$losing" || warn "cannot delete the ConfigMap that lets the pods of $(set_of "$losing") start. If that StatefulSet is scaled up, they join again."
-    progress "comparing the data of all members"
+# Fails if no pod of the source runs the agent. Call it in a subshell: the exit handlers must see the real target.
+# shellcheck disable=SC2046 # one word for each pod
+compare_at_source() {
+    local to=$from to_set=$from_set to_space=$from_space
+    enter $(ready_pods source | cut -d/ -f1) && confirmed "$released_verify_result" verify
+}
+
+compare_members() {
+    # After a rollback, the target has no member. If it was detached, it also has no address of the cluster.
+    [ -z "$back" ] || ! (compare_at_source) || return 0
     # At the end of a rollback, the pod that was queried so far may be the last one to terminate.
     until confirmed "$released_verify_result" verify; do
         ! enter "$pod" || fail "the migration finished, but the members' data differs or could not be compared. For details, run: $(printed_kubectl target exec "$pod" -c "$container" -- etcd-usher verify)"
         find_pod
     done
+}
+
+finish() {
+    withdraw_signal "$losing" || warn "cannot delete the ConfigMap that lets the pods of $(set_of "$losing") start. If that StatefulSet is scaled up, they join again."
+    progress "comparing the data of all members"
+    compare_members
     progress "removing the DNS names"
     forget_names --remove
     progress ''
