@@ -29,6 +29,7 @@ void etcd_client_done(struct etcd_client *client)
     if (client->http == NULL)
         return;
     etcd_client_forget_login(client);
+    etcd_client_release_stream(client);
     http_client_free(client->http);
     client->http = NULL;
 }

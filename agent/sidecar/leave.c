@@ -227,6 +227,7 @@ static void finish(struct leaving *leaving, const struct iteration *iteration, e
     message_clear(&leaving->last_progress);
     leaving->wait = (struct leave_wait){0};
     leaving->removal = (struct removal){0};
+    iteration->usher->world->etcd.release_stream(iteration->usher->world->self);
 }
 
 /* Records the end of a migration, so that a pod that later starts with an empty volume does not take the migrated

@@ -9,7 +9,7 @@
 #include "usher/join/observe.h"
 #include "usher/sidecar/task.h"
 
-enum { CALL_LEAST_MS = 1000, WATCH_MS = 1000, WATCH_EVERY_MS = 20 };
+enum { CALL_LEAST_MS = 1000, WATCH_MS = 1000, WATCH_EVERY_MS = 20, DRAIN_MS = 500, DRAIN_EVERY_MS = 2 };
 
 void leaving_call_remove(struct leaving *leaving, const struct iteration *iteration, const char *address,
                          struct member_id id, struct etcd_answer *out)
@@ -30,6 +30,29 @@ static void report_step(struct leaving *leaving, const struct iteration *iterati
     iteration_report(iteration, action, reason, NULL);
     if (leaving->removals_tried == 0)
         leaving_report_step(leaving, iteration, reason_sentence(reason));
+}
+
+/* A request that reaches a member after its removal fails. On SIGTERM, etcd finishes its requests and tells its clients
+ * to reconnect. Our stream keeps it voting meanwhile, so that the cluster tolerates as many failures as before. */
+static void drain_etcd(const struct iteration *iteration)
+{
+    const struct world *world = iteration->usher->world;
+    const struct settings *settings = iteration->usher->settings;
+    struct deadline deadline = deadline_in_ms(DRAIN_MS);
+
+    if (!etcd_stop_is_possible(settings->plan_dir))
+        return;
+    if (!world->etcd.hold_stream(world->self, settings->local_endpoint, deadline) ||
+        !etcd_stop_request(settings->plan_dir)) {
+        world->etcd.release_stream(world->self);
+        return;
+    }
+    log_info("draining etcd: it sends its clients to the other members, and votes until it is removed");
+    deadline = deadline_in_ms(DRAIN_MS);
+    while (world->network.port_accepts(world->self, settings->local_endpoint, deadline) == TRI_YES &&
+           !deadline_is_over(deadline))
+        if (world->clock.wait(world->self, deadline_in_ms(DRAIN_EVERY_MS)))
+            break;
 }
 
 /* A removed etcd fails every request for up to a second, and after SIGTERM it waits for open watches. Closing its
@@ -55,6 +78,8 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
         log_warn("cannot remove this member yet: no other voter responds; retrying");
         return;
     }
+    if (removal_drains_etcd(leave))
+        drain_etcd(iteration);
     leaving_call_remove(leaving, iteration, address, iteration->id, &answer);
     if (answer.outcome == CALL_OK || answer.outcome == CALL_UNKNOWN)
         iteration_change_state(iteration, MEMBER_STATE_REMOVAL_ASKED);

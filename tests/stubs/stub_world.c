@@ -106,6 +106,10 @@ static void read_flags(void *self, const char *const *addresses, size_t count, s
 {
 }
 
+static bool hold_stream(void *self, const char *address, struct deadline deadline) { return false; }
+
+static void release_stream(void *self) {}
+
 static void add_member(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
                        struct etcd_answer *out, struct member_list *out_list)
 {
@@ -317,6 +321,8 @@ struct world stub_world(void *self)
                 .read_disk_counters = read_disk_counters,
                 .read_flags = read_flags,
                 .check_trial = check_trial,
+                .hold_stream = hold_stream,
+                .release_stream = release_stream,
                 .add_learner = add_member,
                 .add_voter = add_member,
                 .promote = change_member,

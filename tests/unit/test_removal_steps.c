@@ -43,11 +43,14 @@ static struct fixture *fixture_new(void)
         .policy = LEAVE_PROVEN,
         .asked = LEAVE_ASKED_HOOK,
         .proof = PROOF_WILL_NOT_RETURN,
+        .pod_is_deleted = TRI_YES,
         .client_port_accepts = TRI_YES};
     for (size_t i = 0; i < VOTERS; i++) {
         f->view.list.members[i].id.value = f->view.endpoints[i].member.value = f->record.slots[i].id.value = i + 1;
         f->view.endpoints[i].cluster.value = CLUSTER;
         f->view.endpoints[i].state = ENDPOINT_SERVING;
+        f->leave.cluster.health.is_healthy[i] = true;
+        snprintf(f->view.endpoints[i].version, VERSION_BYTES, "3.5.0");
         snprintf(f->record.slots[i].name, NAME_BYTES, "etcd-%zu", i);
     }
     we_are(f, 4);
@@ -129,9 +132,74 @@ static void only_a_follower_in_a_terminating_pod_is_killed(void **state)
         assert_false(removal_kills_etcd(&spared[i]));
 }
 
+static void first_was_removed(struct fixture *f) { we_are(f, 3), f->view.list.count = 4; }
+static void five_to_two(struct fixture *f) { f->set.replicas = 2; }
+static void three_to_two(struct fixture *f) { f->set.replicas = 2, f->view.list.count = 3, we_are(f, 2); }
+static void three_to_one(struct fixture *f) { three_to_two(f), f->set.replicas = 1; }
+static void two_to_one(struct fixture *f) { f->set.replicas = 1, f->view.list.count = 2, we_are(f, 1); }
+static void one_is_stalled(struct fixture *f) { f->leave.cluster.health.is_healthy[1] = false; }
+static void one_is_stopping(struct fixture *f) { f->view.endpoints[1].state = ENDPOINT_UNREACHABLE; }
+static void one_is_a_learner(struct fixture *f) { f->view.list.members[1].is_learner = true; }
+static void one_is_unrecorded(struct fixture *f) { f->record.slots[1].id.value = 0; }
+static void one_has_another_set(struct fixture *f) { snprintf(f->record.slots[1].name, NAME_BYTES, "other-1"); }
+static void one_is_spare(struct fixture *f) { one_is_stalled(f), f->set.replicas = 4; }
+static void loses_its_volume(struct fixture *f) { f->set.replicas = 5; }
+static void scaled_to_zero(struct fixture *f) { f->set.replicas = 0; }
+static void no_record(struct fixture *f) { f->record.state = RECORD_UNREADABLE; }
+static void no_set(struct fixture *f) { f->leave.cluster.set = NULL; }
+static void port_is_closed(struct fixture *f) { f->view.endpoints[4].state = ENDPOINT_UNREACHABLE; }
+static void old_etcd(struct fixture *f) { snprintf(f->view.endpoints[4].version, VERSION_BYTES, "3.4.45"); }
+static void unknown_etcd(struct fixture *f) { f->view.endpoints[4].version[0] = '\0'; }
+
+static void etcd_is_drained_only_if_the_remaining_members_are_a_quorum(void **state)
+{
+    static const struct {
+        const char *name;
+        void (*modify)(struct fixture *fixture);
+        bool drains;
+    } drain_rows[] = {
+        {"five to three", plain, true},
+        {"the second of them", first_was_removed, true},
+        {"the second, while the first is still listed", second, true},
+        {"five to two", five_to_two, false},
+        {"three to two", three_to_two, true},
+        {"three to one", three_to_one, false},
+        {"two to one", two_to_one, false},
+        {"a remaining member is stalled", one_is_stalled, false},
+        {"it has only traffic", one_is_stopping, false},
+        {"it is a learner", one_is_a_learner, false},
+        {"it is not in the record", one_is_unrecorded, false},
+        {"it belongs to another set", one_has_another_set, false},
+        {"the quorum does not need it", one_is_spare, true},
+        {"an ephemeral volume", loses_its_volume, false},
+        {"the end of a migration", scaled_to_zero, false},
+        {"no record", no_record, false},
+        {"no StatefulSet", no_set, false},
+        {"no member list", no_list, false},
+        {"already drained", port_is_closed, false},
+        {"etcd 3.4", old_etcd, false},
+        {"an unknown version", unknown_etcd, false},
+        {"we lead", we_lead, false},
+        {"at the deadline", second_at_deadline, false},
+        {"an admin command", second_by_admin, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof drain_rows / sizeof drain_rows[0]; i++) {
+        struct fixture *fixture = fixture_new();
+        bool drains;
+        drain_rows[i].modify(fixture);
+        drains = removal_drains_etcd(&fixture->leave);
+        free(fixture);
+        if (drains != drain_rows[i].drains)
+            fail_msg("%s", drain_rows[i].name);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_gets_its_step),
+                                       cmocka_unit_test(etcd_is_drained_only_if_the_remaining_members_are_a_quorum),
                                        cmocka_unit_test(only_a_follower_in_a_terminating_pod_is_killed),
                                        cmocka_unit_test(the_timeout_starts_at_an_election_timeout_and_doubles)};
     return cmocka_run_group_tests_name("removal_steps", tests, NULL, NULL);

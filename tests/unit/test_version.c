@@ -135,6 +135,7 @@ static void each_feature_has_its_first_release(void **state)
         {ETCD_LINEARIZABLE_LIST, "3.5.29", "3.5.30"}, {ETCD_LINEARIZABLE_LIST, "3.6.9", "3.6.10"},
         {ETCD_SKIPS_V2_MEMBERS, "3.7.3", "3.8.0"},    {ETCD_CONSISTENT_TXN_READS, "3.6", "3.8.0"},
         {ETCD_TRANSFERS_LEADER, "3.2.32", "3.3.0"},   {ETCD_HASHES_KEYS, "3.1.20", "3.3.0"},
+        {ETCD_AWAITS_STREAMS, "3.4.45", "3.5.0"},
     };
 
     (void)state;

@@ -1,5 +1,7 @@
 #include "usher/core/sidecar/removal_steps.h"
 
+#include "usher/core/cluster/member_health.h"
+
 int64_t removal_timeout_ms(int64_t election_timeout_ms, unsigned unanswered, int64_t max_ms)
 {
     int64_t timeout_ms = election_timeout_or_default_ms(election_timeout_ms);
@@ -54,4 +56,48 @@ bool removal_kills_etcd(const struct leave_facts *facts)
 {
     return facts->asked == LEAVE_ASKED_HOOK && facts->pod_is_deleted == TRI_YES &&
            member_id_is_known(facts->cluster.leader) && !member_id_equals(facts->cluster.leader, facts->cluster.ours);
+}
+
+/* False for the member of another set, which may be leaving too. */
+static bool is_wanted(const struct cluster_facts *cluster, struct member_id id)
+{
+    for (size_t i = 0; i < cluster->record->slot_count; i++) {
+        const struct record_slot *slot = &cluster->record->slots[i];
+        if (member_id_equals(slot->id, id))
+            return stateful_set_excludes(cluster->set, stateful_set_ordinal(cluster->set->name, slot->name)) == TRI_NO;
+    }
+    return false;
+}
+
+/* Its etcd must have answered us: one that is stopping still has traffic, and so counts as healthy. */
+static bool is_staying_voter(const struct cluster_facts *cluster, size_t index)
+{
+    const struct member *member = &cluster->view->list.members[index];
+
+    return !member->is_learner && is_wanted(cluster, member->id) && cluster->health.is_healthy[index] &&
+           member_signs_in_view(cluster->view, member->id).response == RESPONSE_SERVES;
+}
+
+static bool can_be_drained(const struct cluster_facts *cluster)
+{
+    const struct endpoint_view *own = cluster_view_find_endpoint(cluster->view, cluster->cluster, cluster->ours);
+
+    return own != NULL && own->state == ENDPOINT_SERVING && etcd_has(version_parse(own->version), ETCD_AWAITS_STREAMS);
+}
+
+/* Only in a scale-down: the pods of members that lose an ephemeral volume may all be terminating. */
+bool removal_drains_etcd(const struct leave_facts *facts)
+{
+    const struct cluster_facts *cluster = &facts->cluster;
+    size_t staying = 0;
+
+    if (!removal_kills_etcd(facts) || facts->is_deadline_over || !cluster_has_member_list(cluster) ||
+        !can_be_drained(cluster))
+        return false;
+    if (cluster->record == NULL || cluster->record->state != RECORD_CLUSTER || cluster->set == NULL ||
+        stateful_set_excludes(cluster->set, facts->ordinal) != TRI_YES)
+        return false;
+    for (size_t i = 0; i < cluster->view->list.count; i++)
+        staying += is_staying_voter(cluster, i) ? 1 : 0;
+    return staying >= quorum_size(member_list_voter_count(&cluster->view->list));
 }

@@ -52,12 +52,18 @@ struct cached_cluster {
     struct member_id learners[MEMBERS_MAX];
 };
 
+struct held_stream {
+    struct http_batch *batch; /* NULL = none */
+    bool is_open;             /* etcd has responded on it */
+};
+
 struct etcd_client {
     const struct settings *settings; /* borrowed */
     struct http_client *http;
     struct http_tls tls, remote_tls;
     struct etcd_login login;
     struct cached_cluster cached;
+    struct held_stream stream;
     size_t voter_count; /* endpoints that served the last poll, and so can handle a login */
     char voters[LOGIN_ADDRESSES_MAX][URL_BYTES];
     /* The local member as of the last poll, if its MemberList is linearizable (ETCD_LINEARIZABLE_LIST); otherwise 0. */
@@ -81,6 +87,10 @@ struct etcd_client {
 USHER_MUST_CHECK bool etcd_client_init(struct etcd_client *client, const struct settings *settings, int wake_fd,
                                        struct usher_error *err);
 void etcd_client_done(struct etcd_client *client);
+
+/* `hold_stream` and `release_stream` of io/etcd_api.h. `self` is the client. */
+USHER_MUST_CHECK bool etcd_client_hold_stream(void *self, const char *address, struct deadline deadline);
+void etcd_client_release_stream(void *self);
 
 USHER_MUST_CHECK bool etcd_client_poll(struct etcd_client *client, const struct poll_request *request,
                                        struct deadline deadline, struct cluster_view *out_view,

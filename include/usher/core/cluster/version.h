@@ -29,6 +29,7 @@ enum etcd_feature {
     ETCD_NEEDS_V3,          /* exits on v2 API requests in its log */
     ETCD_NEEDS_V3_MEMBERS,  /* exits even on the v2 requests with which 3.5 published its members */
     ETCD_SKIPS_V2_MEMBERS,  /* skips those requests instead */
+    ETCD_AWAITS_STREAMS,    /* after SIGTERM, it votes until its open streams end or time out. Debian's 3.4 does not */
     ETCD_PROPAGATES_ROLES,  /* propagates voter status so that 3.6 and later read it correctly (etcd issue 19557) */
     /* adds a member with a voter down, if the connected voters are a quorum of the enlarged cluster (etcd PR 21667) */
     ETCD_ADDS_BY_QUORUM,

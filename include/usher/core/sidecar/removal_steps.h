@@ -1,5 +1,5 @@
-/* When the call that removes our member is made, and how long it may take (docs/design.md, Leave). Neither is needed
- * for safety, so each wait ends by itself. */
+/* When the call that removes our member is made, how long it may take, and when its etcd stops (docs/design.md, Leave).
+ * No wait is needed for safety, so each ends by itself. */
 #pragma once
 
 #include "usher/core/sidecar/leave_decision.h"
@@ -15,6 +15,11 @@ bool removal_awaits_leader(const struct leave_facts *facts);
  * commits any other within an election timeout unless its disks are slow. So the timeout starts there, and doubles with
  * each of the `unanswered` calls before. `election_timeout_ms` is 0 if unknown. */
 int64_t removal_timeout_ms(int64_t election_timeout_ms, unsigned unanswered, int64_t max_ms);
+
+/* True if our etcd gets SIGTERM right before its removal, which sends its clients to the other members. That cannot be
+ * undone, so the members that remain in our set must be a quorum even if no removal succeeds. `facts` have led to
+ * LEAVE_REMOVE. */
+bool removal_drains_etcd(const struct leave_facts *facts);
 
 /* True if our etcd is killed once another member has acknowledged its removal. `facts` have led to LEAVE_REMOVE. */
 bool removal_kills_etcd(const struct leave_facts *facts);

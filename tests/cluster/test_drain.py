@@ -1,0 +1,105 @@
+"""A scaled-down etcd sends its clients away before its removal, and votes until then. Authentication is enabled."""
+import contextlib
+import signal
+import socket
+import threading
+
+import pytest
+from bed import call, client
+from bed.kube_api import is_open
+from bed.process import wait_until
+from test_jwt import GoClient, log_out, production_pods  # noqa: F401 (log_out is a fixture)
+from test_leave_by_api import api, end_together  # noqa: F401 (api is a fixture)
+from test_tls_and_auth import enable_auth, secret  # noqa: F401 (secret is a fixture)
+
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("secret")]
+DRAINING = "draining etcd"
+
+
+def start(bed, api, size, remaining, scheme):  # noqa: F811
+    """The pods that will leave have one client listener, as in the chart: etcd closes several one after the other."""
+    pods = production_pods(bed, size, [])
+    (bed.folder / "password").write_text("secret")
+    client.ROOT_PASSWORD[:] = ["secret"]
+    api.replicas = size
+    for number, pod in enumerate(pods):
+        pod.secure = f"{scheme}://{pod.ip}:2379"
+        pod.flags.update({"leave": "proven", "client-url": pod.secure, "local-endpoint": pod.secure, "endpoints": pods[0].secure})
+        listeners = pod.secure if number >= remaining else f"{pod.secure},http://{pod.client}"
+        pod.etcd_flags[:2] = [f"--listen-client-urls={listeners}", f"--advertise-client-urls={pod.secure}"]
+        api.start_pod(pod).wait_ready()
+        if number == 0:
+            enable_auth(pod)
+    api.replicas = remaining
+    return pods
+
+
+@pytest.fixture
+def drains(bed):
+    if bed.version == "3.4":
+        pytest.skip("etcd 3.4 is not drained")
+
+
+def names(bed, pod):
+    return sorted(member["name"] for member in bed.members(pod))
+
+
+@contextlib.contextmanager
+def writing_without_pause(pods):
+    """Yields the answers. The client sends its writes to these members in turn."""
+    answers, stopped = [], threading.Event()
+
+    def write():
+        while not stopped.is_set():
+            answers.append(writer.ask("put"))
+    with GoClient(pods) as writer:
+        thread = threading.Thread(target=write)
+        thread.start()
+        try:
+            wait_until(lambda: len(answers) > 10, "the client writes")
+            yield answers
+        finally:
+            stopped.set()
+            thread.join()
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_no_write_fails_from_five_to_three(bed, api, drains, scheme):  # noqa: F811
+    pods = start(bed, api, 5, 3, scheme)
+    with writing_without_pause([pods[0], *pods[3:]]) as answers:
+        end_together(api, pods[3:])
+    assert set(answers) == {"ok"}
+    assert names(bed, pods[0]) == ["etcd-0", "etcd-1", "etcd-2"]
+    assert all(DRAINING in (pod.folder / "sidecar.log").read_text() for pod in pods[3:])
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_a_drained_etcd_votes_when_another_member_fails(bed, api, drains, scheme):  # noqa: F811
+    """The test takes over the stop socket, to freeze the agent between the drain and the removal. Three of four are a quorum."""
+    pods = start(bed, api, 4, 3, scheme)
+    leaving, path = pods[3], next(pods[3].folder.rglob("etcd.sock"))
+    path.unlink()
+    ender = threading.Thread(target=api.end, args=(leaving,))
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as launcher:
+        launcher.bind(str(path))
+        launcher.settimeout(60)
+        ender.start()
+        launcher.recv(1)
+        leaving.sidecar.signal(signal.SIGSTOP)
+    try:
+        leaving.etcd.signal(signal.SIGTERM)
+        wait_until(lambda: not is_open(leaving.ip), "the client port is closed")
+        pods[2].kill()
+        call(pods[0].client, "/v3/kv/put", {"key": "YQ=="})
+        assert len(names(bed, pods[0])) == 4
+    finally:
+        leaving.sidecar.signal(signal.SIGCONT)
+        ender.join()
+    assert names(bed, pods[0]) == ["etcd-0", "etcd-1", "etcd-2"]
+
+
+def test_nothing_is_drained_that_the_quorum_may_need(bed, api):  # noqa: F811
+    """etcd 3.4 may stop at once, so it is not drained even if the two remaining members are a quorum."""
+    pods = start(bed, api, 3, 2 if bed.version == "3.4" else 1, "https")
+    api.end(pods[2])
+    assert names(bed, pods[0]) == ["etcd-0", "etcd-1"] and DRAINING not in (pods[2].folder / "sidecar.log").read_text()
