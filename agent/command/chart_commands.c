@@ -126,20 +126,40 @@ static enum usher_exit check_endpoint(struct etcd_client *client, const char *ad
     return USHER_EXIT_FAILED;
 }
 
+/* The poll resolves dns: and srv: entries to their addresses. */
+static enum usher_exit check_endpoints(struct etcd_client *client, struct cluster_view *view, struct usher_error *err)
+{
+    const struct settings *settings = client->settings;
+    struct poll_request request = {.includes_own = true};
+    enum usher_exit result = USHER_EXIT_DONE;
+
+    for (size_t i = 0; i < settings->endpoint_count; i++)
+        request.addresses[request.address_count++].text = settings->endpoints[i];
+    if (request.address_count == 0)
+        request.addresses[request.address_count++].text = settings->local_endpoint;
+    if (!etcd_client_poll(client, &request, deadline_in_ms(REQUEST_MS), view, err))
+        return USHER_EXIT_FAILED;
+    for (size_t i = 0; i < view->endpoint_count && result == USHER_EXIT_DONE; i++) {
+        result = check_endpoint(client, view->endpoints[i].address, err);
+        if (result == USHER_EXIT_FAILED && view->endpoints[i].problem[0] != '\0')
+            usher_error_seen(err, "%s", view->endpoints[i].problem);
+    }
+    return result;
+}
+
 static enum usher_exit run_check_auth(const struct settings *settings, const char *name)
 {
     struct etcd_client *client = calloc(1, sizeof *client);
+    struct cluster_view *view = malloc(sizeof *view);
     struct usher_error err = {.text = "out of memory"};
     enum usher_exit result = USHER_EXIT_FAILED;
 
     command_harden();
-    if (client != NULL && etcd_client_init(client, settings, -1, &err)) {
-        result = check_endpoint(client,
-                                settings->endpoint_count > 0 ? settings->endpoints[0] : settings->local_endpoint, &err);
-        for (size_t i = 1; i < settings->endpoint_count && result == USHER_EXIT_DONE; i++)
-            result = check_endpoint(client, settings->endpoints[i], &err);
+    if (client != NULL && view != NULL && etcd_client_init(client, settings, -1, &err)) {
+        result = check_endpoints(client, view, &err);
         etcd_client_done(client);
     }
+    free(view);
     free(client);
     return command_end(name, result, &err);
 }

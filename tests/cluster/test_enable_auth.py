@@ -97,3 +97,13 @@ def test_not_while_another_site_has_voters(bed, secret, flags):  # noqa: F811
     source.stop()
     wait_enabled(target)
     assert check_auth(source).returncode == 1
+
+
+@pytest.mark.one_version
+def test_check_auth_resolves_names(bed):
+    """In a pod of the chart, the endpoints are a dns: entry. An address stands in for its name."""
+    pod, = bed.grow(bed.set(1))
+    found = check_auth(pod, f"--endpoints=dns:{pod.client}")
+    assert found.returncode == 3 and f"http://{pod.client} accepted a read" in found.stderr
+    closed = check_auth(pod, f"--endpoints=dns:{pod.ip}:1")
+    assert closed.returncode == 1 and "connect" in closed.stderr
