@@ -1,0 +1,126 @@
+"""Faults between a drain and the removal. etcd refuses a removal for 5 s after its peers reconnect, which leaves time to inject them."""
+import contextlib
+import signal
+import socket
+import threading
+
+import pytest
+from bed import call
+from bed.bed import unless_refused
+from bed.process import wait_until
+from test_drain import DRAINING, drains, names  # noqa: F401 (drains is a fixture)
+from test_leave_by_api import api, cluster  # noqa: F401 (api is a fixture)
+
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("drains")]
+REFUSED = "unhealthy cluster"
+
+
+def wait_logged(pod, text):
+    wait_until(lambda: text in (pod.folder / "sidecar.log").read_text(), f"{pod.name} logs '{text}'", 20)
+
+
+def restart_etcd(pods, leave_first=False):
+    """The leader then counts these members as inactive for 5 s, as after a scale-up."""
+    for pod in pods:
+        pod.etcd.kill()
+        pod.start_etcd(leave_first)
+    for pod in pods:
+        wait_until(lambda: unless_refused(lambda: pod.bed.members(pod)), f"{pod.name} serves")
+
+
+@contextlib.contextmanager
+def terminating(api, pods):  # noqa: F811
+    enders = [threading.Thread(target=api.end, args=(pod,)) for pod in pods]
+    for ender in enders:
+        ender.start()
+    try:
+        yield
+    except BaseException:
+        for pod in pods:
+            pod.kill()
+        raise
+    finally:
+        for ender in enders:
+            ender.join()
+
+
+@contextlib.contextmanager
+def refused_scale_down(api, pods, replicas):  # noqa: F811
+    """Yields once the highest ordinal is drained, and etcd has refused every removal."""
+    restart_etcd(pods[replicas:])
+    api.replicas = replicas
+    with terminating(api, pods[replicas:]):
+        wait_logged(pods[-1], DRAINING)
+        for pod in pods[replicas:]:
+            wait_logged(pod, REFUSED)
+        yield
+
+
+def wait_members(bed, pods):
+    wait_until(lambda: unless_refused(lambda: names(bed, pods[-1])) == [f"etcd-{i}" for i in range(len(pods))], "a quorum lists the remaining members", 20)
+
+
+def test_five_to_three_survives_the_failure_of_a_follower(bed, api):  # noqa: F811
+    """The sidecars keep running, so their streams must survive etcd's GOAWAY."""
+    pods = cluster(bed, api, 5)
+    with refused_scale_down(api, pods, 3):
+        pods[1].kill()
+        wait_members(bed, pods[:3])
+
+
+def test_five_to_three_survives_a_failure_while_a_drained_member_leads(bed, api):  # noqa: F811
+    """A drained member can win the election after the leader fails. Its traffic metrics, which show who is healthy, are then unreachable."""
+    pods = cluster(bed, api, 5)
+    drained = pods[4].member_id
+    with refused_scale_down(api, pods, 3):
+        call(pods[0].client, "/v3/maintenance/transfer-leadership", {"targetID": str(drained)})
+        pods[0].kill()
+        wait_members(bed, pods[:3])
+
+
+def accepts_membership_changes(pod):
+    """etcd checks its connections before it rejects the duplicate peer URL."""
+    with pytest.raises(RuntimeError) as refusal:
+        call(pod.client, "/v3/cluster/member/add", {"peerURLs": [pod.peer]})
+    return REFUSED not in str(refusal.value)
+
+
+def test_a_further_scale_down_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
+    """The test takes over the stop socket, to stall the sidecar until its etcd exits. If etcd-1 has left by then, one of two voters remains."""
+    pods = cluster(bed, api, 3)
+    wait_until(lambda: accepts_membership_changes(pods[0]), "the peers have been connected for 5 s")
+    path = next(pods[2].folder.rglob("etcd.sock"))
+    path.unlink()
+    api.replicas = 2
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as launcher:
+        launcher.bind(str(path))
+        launcher.settimeout(60)
+        with terminating(api, pods[2:]):
+            launcher.recv(1)
+            pods[2].sidecar.signal(signal.SIGSTOP)
+            pods[2].etcd.signal(signal.SIGTERM)
+            api.replicas = 1
+            with terminating(api, pods[1:2]):
+                wait_until(lambda: not pods[2].etcd.is_running, "the drained etcd exits")
+                pods[2].sidecar.signal(signal.SIGCONT)
+                wait_members(bed, pods[:1])
+
+
+def test_leave_first_drains_although_the_sidecar_gets_sigterm_at_once(bed, api):  # noqa: F811
+    pods = cluster(bed, api, 3)
+    restart_etcd(pods[2:], leave_first=True)
+    api.replicas = 2
+    api.delete(pods[2])
+    pods[2].stop(hook=False)
+    wait_logged(pods[2], DRAINING)
+    assert names(bed, pods[0]) == ["etcd-0", "etcd-1"]
+    assert (pods[2].etcd.popen.returncode, pods[2].sidecar.popen.returncode) == (0, 0)
+
+
+def test_a_scale_up_during_the_drain_keeps_the_member(bed, api):  # noqa: F811
+    pods = cluster(bed, api, 3)
+    member_id = pods[2].member_id
+    with refused_scale_down(api, pods, 2):
+        api.replicas = 3
+    api.start_pod(pods[2]).wait_ready()
+    assert pods[2].member_id == member_id
