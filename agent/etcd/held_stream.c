@@ -32,6 +32,8 @@ bool etcd_client_hold_stream(void *self, const char *address, struct deadline de
     struct http_request request =
         etcd_client_request(client, address, "/v3/watch", "{\"create_request\":{\"key\":\"AA==\"}}", url);
 
+    if (stream->is_open)
+        return true;
     etcd_client_release_stream(client);
     if (!http_batch_begin(client->http, deadline_in_ms(HELD_MS), on_reply, NULL, &stream->batch, NULL))
         return false;

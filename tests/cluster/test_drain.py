@@ -40,6 +40,13 @@ def drains(bed):
         pytest.skip("etcd 3.4 is not drained")
 
 
+def accepts_membership_changes(pod):
+    """etcd checks its connections before it rejects the duplicate peer URL."""
+    with pytest.raises(RuntimeError) as refusal:
+        call(pod.client, "/v3/cluster/member/add", {"peerURLs": [pod.peer]})
+    return "unhealthy cluster" not in str(refusal.value)
+
+
 def names(bed, pod):
     return sorted(member["name"] for member in bed.members(pod))
 
@@ -66,6 +73,7 @@ def writing_without_pause(pods):
 @pytest.mark.parametrize("scheme", ["http", "https"])
 def test_no_write_fails_from_five_to_three(bed, api, drains, scheme):  # noqa: F811
     pods = start(bed, api, 5, 3, scheme)
+    wait_until(lambda: accepts_membership_changes(pods[0]), "the peers have been connected for 5 s")
     with writing_without_pause([pods[0], *pods[3:]]) as answers:
         end_together(api, pods[3:])
     assert set(answers) == {"ok"}
@@ -99,7 +107,8 @@ def test_a_drained_etcd_votes_when_another_member_fails(bed, api, drains, scheme
 
 
 def test_nothing_is_drained_that_the_quorum_may_need(bed, api):  # noqa: F811
-    """etcd 3.4 may stop at once, so it is not drained even if the two remaining members are a quorum."""
-    pods = start(bed, api, 3, 2 if bed.version == "3.4" else 1, "https")
-    api.end(pods[2])
-    assert names(bed, pods[0]) == ["etcd-0", "etcd-1"] and DRAINING not in (pods[2].folder / "sidecar.log").read_text()
+    """Two remaining members tolerate no failure. etcd 3.4 may stop at once, so it is not drained even if three remain."""
+    size = 4 if bed.version == "3.4" else 3
+    pods = start(bed, api, size, size - 1, "https")
+    api.end(pods[-1])
+    assert len(names(bed, pods[0])) == size - 1 and DRAINING not in (pods[-1].folder / "sidecar.log").read_text()

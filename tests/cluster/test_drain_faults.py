@@ -8,7 +8,7 @@ import pytest
 from bed import call
 from bed.bed import unless_refused
 from bed.process import wait_until
-from test_drain import DRAINING, drains, names  # noqa: F401 (drains is a fixture)
+from test_drain import DRAINING, accepts_membership_changes, drains, names  # noqa: F401 (drains is a fixture)
 from test_leave_by_api import api, cluster  # noqa: F401 (api is a fixture)
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("drains")]
@@ -47,7 +47,7 @@ def terminating(api, pods):  # noqa: F811
 @contextlib.contextmanager
 def refused_scale_down(api, pods, replicas):  # noqa: F811
     """Yields once the highest ordinal is drained, and etcd has refused every removal."""
-    restart_etcd(pods[replicas:])
+    restart_etcd(pods[-2:])
     api.replicas = replicas
     with terminating(api, pods[replicas:]):
         wait_logged(pods[-1], DRAINING)
@@ -78,49 +78,51 @@ def test_five_to_three_survives_a_failure_while_a_drained_member_leads(bed, api)
         wait_members(bed, pods[:3])
 
 
-def accepts_membership_changes(pod):
-    """etcd checks its connections before it rejects the duplicate peer URL."""
-    with pytest.raises(RuntimeError) as refusal:
-        call(pod.client, "/v3/cluster/member/add", {"peerURLs": [pod.peer]})
-    return REFUSED not in str(refusal.value)
+def test_four_to_three_survives_the_failure_of_the_leader(bed, api):  # noqa: F811
+    """The election and the removal need the drained member's vote."""
+    pods = cluster(bed, api, 4)
+    with refused_scale_down(api, pods, 3):
+        pods[0].kill()
+        wait_members(bed, pods[:3])
 
 
 def test_a_further_scale_down_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
-    """The test takes over the stop socket, to stall the sidecar until its etcd exits. If etcd-1 has left by then, one of two voters remains."""
-    pods = cluster(bed, api, 3)
+    """The test takes over the stop socket, to stall the sidecar until its etcd is gone. If two others had left by then, one of two voters would remain."""
+    pods = cluster(bed, api, 4)
     wait_until(lambda: accepts_membership_changes(pods[0]), "the peers have been connected for 5 s")
-    path = next(pods[2].folder.rglob("etcd.sock"))
+    path = next(pods[3].folder.rglob("etcd.sock"))
     path.unlink()
-    api.replicas = 2
+    api.replicas = 3
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as launcher:
         launcher.bind(str(path))
         launcher.settimeout(60)
-        with terminating(api, pods[2:]):
+        with terminating(api, pods[3:]):
             launcher.recv(1)
-            pods[2].sidecar.signal(signal.SIGSTOP)
-            pods[2].etcd.signal(signal.SIGTERM)
+            pods[3].sidecar.signal(signal.SIGSTOP)
+            pods[3].etcd.signal(signal.SIGTERM)
             api.replicas = 1
-            with terminating(api, pods[1:2]):
-                wait_until(lambda: not pods[2].etcd.is_running, "the drained etcd exits")
-                pods[2].sidecar.signal(signal.SIGCONT)
+            with terminating(api, pods[1:3]):
+                wait_logged(pods[1], "leave-quorum")
+                pods[3].etcd.kill()
+                pods[3].sidecar.signal(signal.SIGCONT)
                 wait_members(bed, pods[:1])
 
 
 def test_leave_first_drains_although_the_sidecar_gets_sigterm_at_once(bed, api):  # noqa: F811
-    pods = cluster(bed, api, 3)
-    restart_etcd(pods[2:], leave_first=True)
-    api.replicas = 2
-    api.delete(pods[2])
-    pods[2].stop(hook=False)
-    wait_logged(pods[2], DRAINING)
-    assert names(bed, pods[0]) == ["etcd-0", "etcd-1"]
-    assert (pods[2].etcd.popen.returncode, pods[2].sidecar.popen.returncode) == (0, 0)
+    pods = cluster(bed, api, 4)
+    restart_etcd(pods[3:], leave_first=True)
+    api.replicas = 3
+    api.delete(pods[3])
+    pods[3].stop(hook=False)
+    wait_logged(pods[3], DRAINING)
+    assert names(bed, pods[0]) == ["etcd-0", "etcd-1", "etcd-2"]
+    assert (pods[3].etcd.popen.returncode, pods[3].sidecar.popen.returncode) == (0, 0)
 
 
 def test_a_scale_up_during_the_drain_keeps_the_member(bed, api):  # noqa: F811
-    pods = cluster(bed, api, 3)
-    member_id = pods[2].member_id
-    with refused_scale_down(api, pods, 2):
-        api.replicas = 3
-    api.start_pod(pods[2]).wait_ready()
-    assert pods[2].member_id == member_id
+    pods = cluster(bed, api, 4)
+    member_id = pods[3].member_id
+    with refused_scale_down(api, pods, 3):
+        api.replicas = 4
+    api.start_pod(pods[3]).wait_ready()
+    assert pods[3].member_id == member_id

@@ -27,6 +27,21 @@ static void we_are(struct fixture *f, int64_t ordinal)
     f->leave.cluster.ours.value = (uint64_t)ordinal + 1;
 }
 
+/* We are the last of them. */
+static void set_voters(struct fixture *f, size_t count)
+{
+    f->view.list.count = f->view.endpoint_count = f->record.slot_count = count;
+    for (size_t i = 0; i < count; i++) {
+        f->view.list.members[i].id.value = f->view.endpoints[i].member.value = f->record.slots[i].id.value = i + 1;
+        f->view.endpoints[i].cluster.value = CLUSTER;
+        f->view.endpoints[i].state = ENDPOINT_SERVING;
+        f->leave.cluster.health.is_healthy[i] = true;
+        snprintf(f->view.endpoints[i].version, VERSION_BYTES, "3.5.0");
+        snprintf(f->record.slots[i].name, NAME_BYTES, "etcd-%zu", i);
+    }
+    we_are(f, (int64_t)count - 1);
+}
+
 static struct fixture *fixture_new(void)
 {
     struct fixture *f = calloc(1, sizeof *f);
@@ -35,7 +50,6 @@ static struct fixture *fixture_new(void)
         abort();
     f->view.live = LIVE_REACHABLE;
     f->view.cluster.value = CLUSTER;
-    f->view.list.count = f->view.endpoint_count = f->record.slot_count = VOTERS;
     f->record.state = RECORD_CLUSTER;
     f->set = (struct stateful_set_facts){.answer = API_FOUND, .name = "etcd", .replicas = 3};
     f->leave = (struct leave_facts){
@@ -45,15 +59,7 @@ static struct fixture *fixture_new(void)
         .proof = PROOF_WILL_NOT_RETURN,
         .pod_is_deleted = TRI_YES,
         .client_port_accepts = TRI_YES};
-    for (size_t i = 0; i < VOTERS; i++) {
-        f->view.list.members[i].id.value = f->view.endpoints[i].member.value = f->record.slots[i].id.value = i + 1;
-        f->view.endpoints[i].cluster.value = CLUSTER;
-        f->view.endpoints[i].state = ENDPOINT_SERVING;
-        f->leave.cluster.health.is_healthy[i] = true;
-        snprintf(f->view.endpoints[i].version, VERSION_BYTES, "3.5.0");
-        snprintf(f->record.slots[i].name, NAME_BYTES, "etcd-%zu", i);
-    }
-    we_are(f, 4);
+    set_voters(f, VOTERS);
     return f;
 }
 
@@ -142,7 +148,9 @@ static void one_is_stopping(struct fixture *f) { f->view.endpoints[1].state = EN
 static void one_is_a_learner(struct fixture *f) { f->view.list.members[1].is_learner = true; }
 static void one_is_unrecorded(struct fixture *f) { f->record.slots[1].id.value = 0; }
 static void one_has_another_set(struct fixture *f) { snprintf(f->record.slots[1].name, NAME_BYTES, "other-1"); }
-static void one_is_spare(struct fixture *f) { one_is_stalled(f), f->set.replicas = 4; }
+static void other_is_stopping(struct fixture *f) { f->view.endpoints[3].state = ENDPOINT_UNREACHABLE; }
+static void learner_is_down(struct fixture *f) { other_is_stopping(f), f->view.list.members[3].is_learner = true; }
+static void seven_to_three(struct fixture *f) { set_voters(f, 7); }
 static void loses_its_volume(struct fixture *f) { f->set.replicas = 5; }
 static void scaled_to_zero(struct fixture *f) { f->set.replicas = 0; }
 static void no_record(struct fixture *f) { f->record.state = RECORD_UNREADABLE; }
@@ -160,9 +168,9 @@ static void etcd_is_drained_only_if_the_remaining_members_are_a_quorum(void **st
     } drain_rows[] = {
         {"five to three", plain, true},
         {"the second of them", first_was_removed, true},
-        {"the second, while the first is still listed", second, true},
+        {"the second, while the first is still listed", second, false},
         {"five to two", five_to_two, false},
-        {"three to two", three_to_two, true},
+        {"three to two", three_to_two, false},
         {"three to one", three_to_one, false},
         {"two to one", two_to_one, false},
         {"a remaining member is stalled", one_is_stalled, false},
@@ -170,7 +178,9 @@ static void etcd_is_drained_only_if_the_remaining_members_are_a_quorum(void **st
         {"it is a learner", one_is_a_learner, false},
         {"it is not in the record", one_is_unrecorded, false},
         {"it belongs to another set", one_has_another_set, false},
-        {"the quorum does not need it", one_is_spare, true},
+        {"another scaled-down member is stopping", other_is_stopping, false},
+        {"seven to three", seven_to_three, false},
+        {"a learner is down", learner_is_down, true},
         {"an ephemeral volume", loses_its_volume, false},
         {"the end of a migration", scaled_to_zero, false},
         {"no record", no_record, false},
@@ -196,10 +206,28 @@ static void etcd_is_drained_only_if_the_remaining_members_are_a_quorum(void **st
     }
 }
 
+/* From five to one: etcd-2 may not rely on two members that have closed their client ports. */
+static void a_stopping_member_does_not_count_towards_the_quorum(void **state)
+{
+    struct fixture *f = fixture_new();
+    enum leave_action before, after;
+
+    (void)state;
+    f->set.replicas = 1;
+    we_are(f, 2);
+    before = leave_decide(&f->leave).action;
+    f->view.endpoints[3] = f->view.endpoints[4] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE};
+    after = leave_decide(&f->leave).action;
+    free(f);
+    assert_int_equal(before, LEAVE_REMOVE);
+    assert_int_equal(after, LEAVE_WAIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_gets_its_step),
                                        cmocka_unit_test(etcd_is_drained_only_if_the_remaining_members_are_a_quorum),
+                                       cmocka_unit_test(a_stopping_member_does_not_count_towards_the_quorum),
                                        cmocka_unit_test(only_a_follower_in_a_terminating_pod_is_killed),
                                        cmocka_unit_test(the_timeout_starts_at_an_election_timeout_and_doubles)};
     return cmocka_run_group_tests_name("removal_steps", tests, NULL, NULL);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "usher/core/cluster/member_health.h"
 #include "usher/core/sidecar/member_owner.h"
 
 static struct leave_decision decided(enum leave_action action, enum reason reason)
@@ -198,11 +199,27 @@ static struct leave_decision without_list(const struct leave_facts *facts)
     return wait_or_stay(facts, REASON_LEAVE_NO_QUORUM);
 }
 
+/* A scaled-down etcd that no longer serves may be about to exit, although the leader still hears from it. */
+static struct quorum_health lasting_health(const struct cluster_facts *cluster)
+{
+    const struct member_owners owners = cluster_member_owners(cluster);
+    struct quorum_health health = cluster->health;
+
+    for (size_t i = 0; i < cluster->view->list.count; i++) {
+        const struct member *member = &cluster->view->list.members[i];
+        if (member_signs_in_view(cluster->view, member->id).response != RESPONSE_SERVES &&
+            member_owner_is_scaled_down(&owners, member, NULL))
+            health.is_healthy[i] = false;
+    }
+    return health;
+}
+
 /* Decides whether the member list may change now. */
 static struct leave_decision decide_removal(const struct leave_facts *facts)
 {
     const struct cluster_facts *cluster = &facts->cluster;
     const struct member *ours;
+    struct quorum_health health;
     struct member_id next;
 
     if (has_never_joined(cluster))
@@ -218,7 +235,8 @@ static struct leave_decision decide_removal(const struct leave_facts *facts)
         return wait_or_stay(facts, REASON_LEAVE_LIST_OLD);
     if (ours->is_learner)
         return remove_ours(facts, REASON_LEAVE_LEARNER);
-    switch (quorum_judge_removal(cluster->view, &cluster->health, cluster->ours)) {
+    health = lasting_health(cluster);
+    switch (quorum_judge_removal(cluster->view, &health, cluster->ours)) {
     case QUORUM_ALLOWED: break;
     case QUORUM_LAST_VOTER: return last_voter(facts);
     case QUORUM_TOO_FEW_LEFT:

@@ -69,35 +69,45 @@ static bool is_wanted(const struct cluster_facts *cluster, struct member_id id)
     return false;
 }
 
-/* Its etcd must have answered us: one that is stopping still has traffic, and so counts as healthy. */
-static bool is_staying_voter(const struct cluster_facts *cluster, size_t index)
+/* It must have answered us: an etcd that is stopping still has traffic, and so counts as healthy. */
+static bool serves(const struct cluster_facts *cluster, size_t index)
 {
-    const struct member *member = &cluster->view->list.members[index];
-
-    return !member->is_learner && is_wanted(cluster, member->id) && cluster->health.is_healthy[index] &&
-           member_signs_in_view(cluster->view, member->id).response == RESPONSE_SERVES;
+    return cluster->health.is_healthy[index] &&
+           member_signs_in_view(cluster->view, cluster->view->list.members[index].id).response == RESPONSE_SERVES;
 }
 
-static bool can_be_drained(const struct cluster_facts *cluster)
+static bool awaits_streams(const struct cluster_facts *cluster)
 {
     const struct endpoint_view *own = cluster_view_find_endpoint(cluster->view, cluster->cluster, cluster->ours);
 
-    return own != NULL && own->state == ENDPOINT_SERVING && etcd_has(version_parse(own->version), ETCD_AWAITS_STREAMS);
+    return own != NULL && etcd_has(version_parse(own->version), ETCD_AWAITS_STREAMS);
 }
 
-/* Only in a scale-down: the pods of members that lose an ephemeral volume may all be terminating. */
+/* The pods of members that lose an ephemeral volume may all be terminating, so only a scale-down has an order. */
+static bool is_first_of_scale_down(const struct leave_facts *facts)
+{
+    const struct cluster_facts *cluster = &facts->cluster;
+
+    return cluster->record != NULL && cluster->record->state == RECORD_CLUSTER && cluster->set != NULL &&
+           stateful_set_excludes(cluster->set, facts->ordinal) == TRI_YES && count_members_ahead(facts) == 0;
+}
+
 bool removal_drains_etcd(const struct leave_facts *facts)
 {
+    enum { STAYING_MIN = 3 }; /* with fewer, one failure would block the removal until the drained etcd exits */
     const struct cluster_facts *cluster = &facts->cluster;
     size_t staying = 0;
 
     if (!removal_kills_etcd(facts) || facts->is_deadline_over || !cluster_has_member_list(cluster) ||
-        !can_be_drained(cluster))
+        !is_first_of_scale_down(facts) || !awaits_streams(cluster))
         return false;
-    if (cluster->record == NULL || cluster->record->state != RECORD_CLUSTER || cluster->set == NULL ||
-        stateful_set_excludes(cluster->set, facts->ordinal) != TRI_YES)
-        return false;
-    for (size_t i = 0; i < cluster->view->list.count; i++)
-        staying += is_staying_voter(cluster, i) ? 1 : 0;
-    return staying >= quorum_size(member_list_voter_count(&cluster->view->list));
+    for (size_t i = 0; i < cluster->view->list.count; i++) {
+        const struct member *member = &cluster->view->list.members[i];
+        if (member->is_learner)
+            continue;
+        if (!serves(cluster, i))
+            return false;
+        staying += is_wanted(cluster, member->id) ? 1 : 0;
+    }
+    return staying >= STAYING_MIN && staying >= quorum_size(member_list_voter_count(&cluster->view->list));
 }

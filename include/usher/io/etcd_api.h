@@ -109,8 +109,8 @@ struct etcd_api {
      * the snapshot has enabled, since that would keep every member from joining. err has etcd's text. */
     USHER_MUST_CHECK bool (*check_trial)(void *self, const char *url, struct deadline deadline, struct etcd_status *out,
                                          struct usher_error *err);
-    /* Opens an idle stream to one member, in place of an earlier one. Returns true if it is open by the deadline. After
-     * SIGTERM, etcd refuses new requests, but remains a Raft member while it waits for open streams: for at most 5 s
+    /* Opens an idle stream to one member, unless one is open. Returns true if it is open by the deadline. After
+     * SIGTERM, etcd refuses new requests, but remains a Raft member while it waits for open streams: for 5 s
      * and two election timeouts. Call `release_stream` whatever the result; it does nothing without a stream. */
     USHER_MUST_CHECK bool (*hold_stream)(void *self, const char *address, struct deadline deadline);
     void (*release_stream)(void *self);
