@@ -207,7 +207,8 @@ def test_a_release_goes_and_comes_back(sides):
     said = east.kubectl("exec", "etcd-b-0", "-c", "etcd", "--", "etcdctl", "--endpoints=http://etcd:2379", "endpoint", "health")
     assert "is healthy" in said
     walk.run("Roll back")
-    assert voters(west) == 3 and not east.pods() and not ours(east) and not ours(west)
+    assert voters(west) == 3 and not ours(east) and not ours(west)
+    east.lab.wait(lambda: not east.pods(), "the temporary pod, whose deletion the plugin does not await, is gone", 60)
     west.check(3, writer)
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
 
