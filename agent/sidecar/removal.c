@@ -33,7 +33,7 @@ static void report_step(struct leaving *leaving, const struct iteration *iterati
 }
 
 /* A request that reaches a member after its removal fails. On SIGTERM, etcd finishes its requests and tells its clients
- * to reconnect. Our stream keeps it voting meanwhile, so that the cluster tolerates as many failures as before. */
+ * to reconnect. Our stream keeps it voting meanwhile, in case another member fails before the removal. */
 static void drain_etcd(const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
