@@ -24,6 +24,17 @@ bool etcd_client_init(struct etcd_client *client, const struct settings *setting
     return http_client_new(wake_fd, &client->http, err);
 }
 
+void etcd_client_release_stream(void *self)
+{
+    struct held_stream *stream = &((struct etcd_client *)self)->stream;
+
+    if (stream->batch != NULL) {
+        http_batch_end_by(stream->batch, deadline_in_ms(0));
+        (void)http_batch_step(stream->batch, deadline_in_ms(0));
+    }
+    *stream = (struct held_stream){0};
+}
+
 void etcd_client_done(struct etcd_client *client)
 {
     if (client->http == NULL)

@@ -46,14 +46,3 @@ bool etcd_client_hold_stream(void *self, const char *address, struct deadline de
             stream->batch = NULL;
     return stream->is_open;
 }
-
-void etcd_client_release_stream(void *self)
-{
-    struct held_stream *stream = &((struct etcd_client *)self)->stream;
-
-    if (stream->batch != NULL) {
-        http_batch_end_by(stream->batch, deadline_in_ms(0));
-        (void)http_batch_step(stream->batch, deadline_in_ms(0));
-    }
-    *stream = (struct held_stream){0};
-}
