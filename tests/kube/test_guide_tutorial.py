@@ -63,6 +63,13 @@ def load_image_as_kind_does(lab):
         node.run("ctr", "-n", "k8s.io", "images", "tag", "--force", built, built.replace("etcd-usher:test", image))
 
 
+def connect_application(reader):
+    application = guides.Walk("docs/applications.md", reader.folder, reader.env, {})
+    application.run("1. Add the user")
+    application.run("2. Require authentication")
+    application.run("3. Give the Secret to the application")
+
+
 @pytest.mark.slow
 def test_the_tutorial_shows_the_real_output(town, namespace, tmp_path):
     load_image_as_kind_does(town)
@@ -84,9 +91,7 @@ def test_the_tutorial_shows_the_real_output(town, namespace, tmp_path):
     reader.run("6. Undo a delete / Delete the keys")
     reader.run("6. Undo a delete / Find the revision")
     reader.run("6. Undo a delete / Bring the keys back")
-    application = guides.Walk("docs/applications.md", tmp_path, reader.env, {})
-    for step in ("1. Add the user", "2. Require authentication", "3. Give the Secret to the application"):
-        application.run(step)
+    connect_application(reader)
     reader.run("7. Clean up / Uninstall")
     reader.run("7. Clean up / If you connected an application")
     town.wait(lambda: not release.kubectl("get", "pods", "-o", "name"), "the application's pod is gone", 120)
