@@ -250,6 +250,7 @@ static void an_accepted_removal_never_becomes_a_stay_verdict(void **state)
     (void)state;
     scaled_down_with_a_dead_node();
     fake.answers_status[DEAD] = true;
+    fake.view.endpoint_count = sidecar.usher.view.endpoint_count = 3; /* etcd-2 serves, so the quorum may rely on it */
     leaving->leader_moves_tried = LEADER_MOVES_MAX;
     run_for(2); /* includes the turn of etcd-2 */
     assert_int_equal(fake.removals, 1);
