@@ -69,12 +69,13 @@ give_signal() { # SITE
 
 # For the site that has lost its members. If a sync scales it up again, its pods wait instead of joining.
 withdraw_signal() { # SITE
-    local name
+    local name found
     name=$(signal_of "$1") || return
     if [ -z "$name" ]; then
         # A detached site keeps the signal of an earlier migration. Most sources have none, so they need no access to ConfigMaps.
         name=$(set_of "$1")-may-start
-        [ -n "$(object_uid "$1" configmap "$name" 2>/dev/null)" ] || return 0
+        found=$(object_uid "$1" configmap "$name" 2>&1) || { [[ $found == *Forbidden* ]]; return; }
+        [ -n "$found" ] || return 0
     fi
     kubectl_at "$1" delete configmap "$name" --ignore-not-found >/dev/null
 }
