@@ -16,8 +16,8 @@ deleted with --cascade=orphan. */}}
 {{- /* True if `lookup` works. An API server answers with a list object, even for a namespace that does not exist yet. */}}
 {{- define "etcd.seesCluster" -}}{{ if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}{{- end }}
 
-{{- /* True if the chart configures JWT. With `auto`, a running release keeps its kind of tokens, and so does one that may be running: without
-`lookup`, a release is not known to be new. etcd 3.4 keeps simple tokens, because it rejects a login that carries an expired token, as those of
+{{- /* True if the chart configures JWT. With `auto`, a running release keeps its kind of tokens. Without `lookup`, a release is not known
+to be new, and gets simple tokens. etcd 3.4 keeps simple tokens, because it rejects a login that carries an expired token, as those of
 the Go client do. */}}
 {{- define "etcd.usesJwt" -}}
 {{- $mode := include "etcd.jwtMode" . }}
