@@ -204,13 +204,14 @@ static void add_missing_voters(struct message *message, const struct iteration *
 {
     const struct member_list *list = &facts->cluster.view->list;
     const struct member *unproven = find_unproven(&facts->cluster);
+    const struct quorum_health health = leave_lasting_health(&facts->cluster);
     bool is_down[MEMBERS_MAX] = {false};
     char hex[ID_TEXT_BYTES];
 
     for (size_t i = 0; i < list->count; i++)
-        is_down[i] = !list->members[i].is_learner && !facts->cluster.health.is_healthy[i];
+        is_down[i] = !list->members[i].is_learner && !health.is_healthy[i];
     add_members(message, iteration, list, is_down);
-    add_tolerance(message, list, &facts->cluster.health);
+    add_tolerance(message, list, &health);
     if (unproven == NULL) {
         add_remedy(message, reason);
         return;

@@ -102,7 +102,7 @@ def test_a_further_scale_down_does_not_rely_on_a_drained_member(bed, api):  # no
             pods[3].etcd.signal(signal.SIGTERM)
             api.replicas = 1
             with terminating(api, pods[1:3]):
-                wait_logged(pods[1], "leave-quorum")
+                wait_logged(pods[1], "2 of 3 voters are healthy")
                 pods[3].etcd.kill()
                 pods[3].sidecar.signal(signal.SIGCONT)
                 wait_members(bed, pods[:1])

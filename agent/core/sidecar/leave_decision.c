@@ -199,8 +199,7 @@ static struct leave_decision without_list(const struct leave_facts *facts)
     return wait_or_stay(facts, REASON_LEAVE_NO_QUORUM);
 }
 
-/* A scaled-down etcd that no longer serves may be about to exit, although the leader still hears from it. */
-static struct quorum_health lasting_health(const struct cluster_facts *cluster)
+struct quorum_health leave_lasting_health(const struct cluster_facts *cluster)
 {
     const struct member_owners owners = cluster_member_owners(cluster);
     struct quorum_health health = cluster->health;
@@ -235,7 +234,7 @@ static struct leave_decision decide_removal(const struct leave_facts *facts)
         return wait_or_stay(facts, REASON_LEAVE_LIST_OLD);
     if (ours->is_learner)
         return remove_ours(facts, REASON_LEAVE_LEARNER);
-    health = lasting_health(cluster);
+    health = leave_lasting_health(cluster);
     switch (quorum_judge_removal(cluster->view, &health, cluster->ours)) {
     case QUORUM_ALLOWED: break;
     case QUORUM_LAST_VOTER: return last_voter(facts);

@@ -17,8 +17,8 @@ bool removal_awaits_leader(const struct leave_facts *facts);
 int64_t removal_timeout_ms(int64_t election_timeout_ms, unsigned unanswered, int64_t max_ms);
 
 /* True if our etcd gets SIGTERM right before its removal, which sends its clients to the other members. That cannot be
- * undone, so it is true for one member at a time, and only if the quorum survives another failure meanwhile. `facts`
- * have led to LEAVE_REMOVE. */
+ * undone, so it is true for one member at a time, and only if at least three voters remain that are a quorum without
+ * it. `facts` have led to LEAVE_REMOVE. */
 bool removal_drains_etcd(const struct leave_facts *facts);
 
 /* True if our etcd is killed once another member has acknowledged its removal. `facts` have led to LEAVE_REMOVE. */
