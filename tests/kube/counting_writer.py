@@ -16,12 +16,16 @@ LOGIN_NEEDED = ("invalid auth token", "user name is empty", "revision of auth st
 class CountingWriter:
     """A write has failed if it was sent and not acknowledged. A connection that cannot be opened is only a reconnect.
 
+    A stopping etcd resets a connection whose request it has not read yet, and HTTP/1.1 has no GOAWAY to announce that. So one
+    reset for each terminating pod is counted separately, in `reset_at_stop`.
+
     It uses the TLS context and the password that `bed.client` has at that moment, so a test can change them as a user would.
     """
 
     def __init__(self, release):
         self.release, self.stopped, self.tokens = release, threading.Event(), {}
         self.acknowledged, self.failed, self.reconnects, self.longest_gap = [], [], 0, 0.0
+        self.reset_at_stop = set()
         self.addresses, self.prefix = release.addresses(), f"key-{time.time_ns()}"
         self.threads = [threading.Thread(target=work, daemon=True) for work in (self.follow_pods, self.write)]
         for thread in self.threads:
@@ -64,9 +68,19 @@ class CountingWriter:
             try:
                 self.put_as_root(connection, address, {"key": encode(key), "value": encode(key)})
             except (OSError, RuntimeError, http.client.HTTPException) as error:
-                self.failed.append(f"{time.strftime('%T')} {address}: {error!r}")
+                if isinstance(error, ConnectionError) and address not in self.reset_at_stop and self.is_terminating(address):
+                    self.reset_at_stop.add(address)
+                else:
+                    self.failed.append(f"{time.strftime('%T')} {address}: {error!r}")
                 return False
         return True
+
+    def is_terminating(self, address):
+        """True also if the pod is already gone, and false if the pods cannot be read."""
+        with contextlib.suppress(RuntimeError):
+            return all("deletionTimestamp" in pod["metadata"] for pod in self.release.pods().values()
+                       if pod["status"].get("podIP") and client_address(pod) == address)
+        return False
 
     def put_as_root(self, connection, address, body):
         try:
