@@ -30,10 +30,10 @@ class Person:
         shutil.copytree(ROOT / "plugin", folder / "bin")
         self.env["PATH"] = f"{folder / 'bin'}:{self.env['PATH']}"
 
-    def types(self, *words, killed_after=None, killed_when=None, answers=""):
+    def types(self, *words, killed_after=None, killed_when=None, answers="", stderr=subprocess.STDOUT):
         """(exit status, what was said); None where it was killed: after some seconds, or when something has come."""
         popen = subprocess.Popen(["kubectl", "usher", *words], cwd=self.folder, env=self.env, text=True, stdin=subprocess.PIPE,
-                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True)
+                                 stdout=subprocess.PIPE, stderr=stderr, start_new_session=True)
         try:
             if killed_when is not None:
                 wait_until(lambda: killed_when() or popen.poll() is not None, "the moment to kill it", 180)
@@ -75,7 +75,7 @@ def sides(labs, tmp_path, request):
 
 def prepare_east(person, west, east, *flags):
     """What a person installs before the move: the new side with no member yet, and the names that it needs of the old one."""
-    _, said = person.types("hosts", "--from=west", "--to=east")
+    _, said = person.types("hosts", "--from=west", "--to=east", stderr=None)  # progress lines are not YAML
     aliases = yaml.safe_load(said.split("# The same entries, for CoreDNS")[0])["hostAliases"]
     assert len(aliases) == 3 and all(re.fullmatch(r"[\d.]+", alias["ip"]) for alias in aliases), said
     first = aliases[0]["hostnames"][0].removeprefix("etcd-0")
