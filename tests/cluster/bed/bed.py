@@ -154,6 +154,8 @@ class Pod:
                 process.wait(45)
 
     def kill(self):
+        if self.etcd is not None:  # with --leave-first, etcd is the launcher's child
+            self.etcd.kill_children()
         for process in (self.starting, self.sidecar, self.etcd):
             if process is not None:
                 process.kill()

@@ -30,6 +30,14 @@ class Process:
         self.signal(signal.SIGTERM)
         return self.wait(limit)
 
+    def kill_children(self):
+        try:
+            with open(f"/proc/{self.popen.pid}/task/{self.popen.pid}/children") as listed:
+                for pid in listed.read().split() if self.is_running else ():
+                    os.kill(int(pid), signal.SIGKILL)
+        except (FileNotFoundError, ProcessLookupError):
+            pass
+
     def kill(self):
         self.signal(signal.SIGCONT)
         self.signal(signal.SIGKILL)
