@@ -39,10 +39,6 @@ def pytest_terminal_summary(terminalreporter):
     reasons = collections.Counter(report.longrepr[2].removeprefix("Skipped: ") for report in terminalreporter.stats.get("skipped", []))
     for reason, count in sorted(reasons.items()):
         terminalreporter.write_line(f"not run: {count} ({reason})")
-    if IS_SAMPLE:
-        terminalreporter.write_line(f"each scenario with one version of etcd, of {', '.join(VERSIONS)}")
-    if PARTS > 1:
-        terminalreporter.write_line(f"part {PART} of {PARTS} of the scenarios")
 
 
 def pytest_generate_tests(metafunc):

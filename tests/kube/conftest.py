@@ -45,7 +45,7 @@ def pytest_testnodedown(node):
 
 def pytest_terminal_summary(terminalreporter):
     if LEFT_OUT:
-        terminalreporter.write_line(f"half {HALF} of the scenarios on pods; not run: {', '.join(LEFT_OUT)}")
+        terminalreporter.write_line(f"sample: the fast scenarios on pods without {', '.join(LEFT_OUT)}; repeat with USHER_HALF={HALF} make test-kube")
     if guides.Walk.ran:
         for line in guides.summary():
             terminalreporter.write_line(line)

@@ -1,0 +1,88 @@
+"""What the test runners retry, and what their summaries say."""
+import os
+import subprocess
+import textwrap
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+HEAD = """
+import pathlib, pytest
+def fails_once():
+    mark = pathlib.Path(__file__).with_name("failed")
+    is_first = not mark.exists()
+    mark.touch()
+    return is_first
+def wait_until(condition):
+    assert condition(), "timed out"
+"""
+
+
+def run(*command, **env):
+    inherited = {name: value for name, value in os.environ.items() if not name.startswith(("USHER_", "PYTEST_"))}
+    done = subprocess.run(list(map(str, command)), env={**inherited, **env}, capture_output=True, text=True, timeout=300)
+    return done.returncode, done.stdout.splitlines()
+
+
+def run_test(folder, body, *flags, **env):
+    (folder / "test_it.py").write_text(f"{HEAD}def test_passes(): pass\ndef test_it():\n{textwrap.indent(textwrap.dedent(body), '    ')}\n")
+    return run(ROOT / "tests/run-pytest", f"--rootdir={folder}", *flags, folder / "test_it.py", **env)
+
+
+def named(lines, label):
+    return [line.rsplit("::", 1)[1] for line in lines if line.startswith(f"{label}: ")]
+
+
+def test_a_missed_deadline_is_retried_and_named(tmp_path):
+    code, lines = run_test(tmp_path, "wait_until(lambda: not fails_once())")
+    assert (code, lines[-1], named(lines, "retried")) == (0, "2 passed, 0 failed", ["test_it"])
+
+
+@pytest.mark.parametrize("body, flags", [
+    ("lost = fails_once()\nassert not lost", ("-n", "1")),
+    ("cluster_ids = 1 + fails_once()\nassert cluster_ids == 1", ()),
+    ("members = 3 - fails_once()\nwait_until(lambda: members == 3)", ())], ids=["write", "cluster", "removal"])
+def test_a_violated_invariant_is_not_retried(tmp_path, body, flags):
+    code, lines = run_test(tmp_path, body, *flags)
+    assert (code, lines[-1], named(lines, "violated invariant")) == (1, "1 passed, 1 failed", ["test_it"])
+
+
+def test_a_strict_run_retries_nothing(tmp_path):
+    code, lines = run_test(tmp_path, "assert not fails_once()", USHER_STRICT="1")
+    assert (code, lines[-1]) == (1, "1 passed, 1 failed")
+
+
+@pytest.mark.parametrize("reason, strict, failed", [("needs root", "1", 1), ("needs root", "", 0), ("etcd 3.4 is not drained", "1", 0)])
+def test_a_strict_run_fails_on_a_skip_that_another_machine_would_avoid(tmp_path, reason, strict, failed):
+    code, lines = run_test(tmp_path, f"pytest.skip({reason!r})", USHER_STRICT=strict)
+    assert (code, lines[-1]) == (failed, f"1 passed, {failed} failed")
+
+
+def test_a_finalizer_that_parses_python_does_not_end_the_run(tmp_path):
+    """Python itself parses source code when it prints an exception that a finalizer has raised."""
+    code, lines = run_test(tmp_path, """
+        import ast, gc
+        class Garbage:
+            def __init__(self): self.cycle = self
+            def __del__(self): ast.parse("1"), Garbage()
+        Garbage()
+        gc.set_threshold(20)
+        assert False""", USHER_STRICT="1")
+    assert (code, lines[-1]) == (1, "1 passed, 1 failed") and not [line for line in lines if "INTERNALERROR" in line]
+
+
+@pytest.mark.parametrize("strict, last", [("", ["retried: {} it", "unit: 1 passed, 0 failed"]), ("1", ["failed: {} it", "unit: 0 passed, 1 failed"])])
+def test_a_c_test_is_retried_unless_the_run_is_strict(tmp_path, strict, last):
+    program = tmp_path / "program"
+    program.write_text('#!/bin/sh\nif mkdir "$0.failed"; then echo "not ok 1 - it"; exit 1; fi\necho "ok 1 - it"\n')
+    program.chmod(0o755)
+    assert run(ROOT / "tests/run-cmocka", "unit", program, USHER_STRICT=strict)[1][-2:] == [line.format(program) for line in last]
+
+
+def test_the_summary_repeats_samples_and_retries(tmp_path):
+    (tmp_path / "a").write_text("noise\nretried: one\nsample: a third\n")
+    (tmp_path / "b").write_text("retried: one\nretried: two\n")
+    assert run(ROOT / "tests/summary", 5, 0, tmp_path / "a", tmp_path / "b") == (
+        0, ["sample: a third", "retried: one", "retried: two", "retries: 2", "5 passed, 0 failed"])
+    assert run(ROOT / "tests/summary", 0, 0) == (1, ["retries: 0", "0 passed, 0 failed"])
