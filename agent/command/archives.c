@@ -14,12 +14,6 @@ enum { STATUS_LIMIT_MS = 5000 };
 
 #define MB(bytes) ((double)(bytes) / 1e6)
 
-static bool has_text(const json_t *object, const char *key, const char *expected)
-{
-    const char *text = json_get_text(object, key);
-    return text != NULL && strcmp(text, expected) == 0;
-}
-
 /* Ready means a voter that has just served a linearizable read, in a cluster that no restore has replaced. */
 static bool check_status(const struct settings *settings, const json_t *status, struct usher_error *err)
 {
@@ -27,11 +21,11 @@ static bool check_status(const struct settings *settings, const json_t *status, 
     char member[ID_TEXT_BYTES];
     struct wal_facts wal;
 
-    if (!has_text(status, "ready_reason", reason_name(REASON_READY)))
+    if (!json_text_is(status, "ready_reason", reason_name(REASON_READY)))
         return usher_error_set(err, "%s", sentence != NULL ? sentence : "the sidecar's status cannot be read");
     wal_header_read(settings->data_dir, settings->wal_dir, &wal, NULL);
     id_to_hex(wal.member.value, member);
-    return (wal.state == WAL_IDS && has_text(status, "member_id", member)) ||
+    return (wal.state == WAL_IDS && json_text_is(status, "member_id", member)) ||
            usher_error_set(err, "the sidecar at %s does not serve the member in %s", settings->plan_dir,
                            settings->data_dir);
 }

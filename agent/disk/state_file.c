@@ -34,40 +34,15 @@ static bool read_pair(const json_t *root, const char *key, struct cluster_id *ou
            member_id_is_known(*out_member);
 }
 
-static bool read_bool(const json_t *object, const char *key, bool *out)
-{
-    const json_t *value = json_object_get(object, key);
-
-    *out = json_is_true(value);
-    return value == NULL || json_is_boolean(value);
-}
-
-static bool is_array_or_absent(const json_t *value) { return value == NULL || json_is_array(value); }
-
-static bool read_urls(const json_t *root, const char *key, size_t max, char (*out_urls)[URL_BYTES], size_t *out_count)
-{
-    const json_t *urls = json_object_get(root, key), *value;
-    size_t i;
-
-    if (!is_array_or_absent(urls))
-        return false;
-    json_array_foreach (urls, i, value) {
-        if (i >= max || !json_is_string(value) || json_string_length(value) >= URL_BYTES)
-            return false;
-        memcpy(out_urls[i], json_string_value(value), json_string_length(value) + 1);
-        *out_count = i + 1;
-    }
-    return true;
-}
-
 static bool read_lists(const json_t *root, struct state_file *out)
 {
     const json_t *voters = json_object_get(root, "voters"), *value;
     size_t i, url_count = 0;
 
-    if (!is_array_or_absent(voters) || !read_urls(root, "voter-urls", MEMBERS_MAX, out->voter_urls, &url_count) ||
-        !read_urls(root, "endpoints", REMEMBERED_MAX, out->endpoints, &out->endpoint_count) ||
-        !read_urls(root, "peer-urls", MEMBER_URLS_MAX, out->registered.url, &out->registered.count))
+    if ((voters != NULL && !json_is_array(voters)) ||
+        !json_read_urls(root, "voter-urls", MEMBERS_MAX, out->voter_urls, &url_count) ||
+        !json_read_urls(root, "endpoints", REMEMBERED_MAX, out->endpoints, &out->endpoint_count) ||
+        !json_read_urls(root, "peer-urls", MEMBER_URLS_MAX, out->registered.url, &out->registered.count))
         return false;
     json_array_foreach (voters, i, value) {
         if (i >= MEMBERS_MAX || !json_is_string(value) || !id_from_hex(json_string_value(value), &out->voters[i].value))
@@ -81,8 +56,9 @@ static bool read_lists(const json_t *root, struct state_file *out)
 
 static bool read_root(const json_t *root, struct state_file *out)
 {
-    return read_bool(root, "nonce-used", &out->nonce_was_used) && read_bool(root, "was-voter", &out->was_voter) &&
-           read_bool(root, "stopped-for-restore", &out->is_stopped_for_restore) &&
+    return json_read_bool(root, "nonce-used", &out->nonce_was_used) &&
+           json_read_bool(root, "was-voter", &out->was_voter) &&
+           json_read_bool(root, "stopped-for-restore", &out->is_stopped_for_restore) &&
            json_read_text(root, "namespace", out->pod_namespace, sizeof out->pod_namespace) &&
            json_read_text(root, "slot", out->slot, sizeof out->slot) &&
            json_read_text(root, "nonce", out->nonce, sizeof out->nonce) &&
@@ -126,23 +102,15 @@ enum state_file_result state_file_read(const char *data_dir, struct state_file *
     return state;
 }
 
-static json_t *id_json(uint64_t id)
-{
-    char hex[ID_TEXT_BYTES];
-
-    id_to_hex(id, hex);
-    return json_string(hex);
-}
-
 static bool put_pair(json_t *root, const char *key, struct cluster_id cluster, struct member_id member)
 {
     if (!member_id_is_known(member))
         return true;
     if (!cluster_id_is_known(cluster)) /* read_pair() would reject it */
         return false;
-    return json_object_set_new(
-               root, key,
-               json_pack("{s:o, s:o}", "cluster-id", id_json(cluster.value), "member-id", id_json(member.value))) == 0;
+    return json_object_set_new(root, key,
+                               json_pack("{s:o, s:o}", "cluster-id", json_hex_id(cluster.value), "member-id",
+                                         json_hex_id(member.value))) == 0;
 }
 
 static bool put_urls(json_t *root, const char *key, const char (*urls)[URL_BYTES], size_t count)
@@ -161,7 +129,7 @@ static bool put_lists(json_t *root, const struct state_file *file)
     bool is_put = json_object_set_new(root, "voters", voters) == 0;
 
     for (size_t i = 0; is_put && i < file->voter_count; i++)
-        is_put = json_array_append_new(voters, id_json(file->voters[i].value)) == 0;
+        is_put = json_array_append_new(voters, json_hex_id(file->voters[i].value)) == 0;
     return is_put && put_urls(root, "voter-urls", file->voter_urls, file->voter_count) &&
            put_urls(root, "endpoints", file->endpoints, file->endpoint_count) &&
            put_urls(root, "peer-urls", file->registered.url, file->registered.count);
@@ -176,7 +144,7 @@ static json_t *render(const struct state_file *file)
     bool is_put =
         root != NULL &&
         (!cluster_id_is_known(file->cluster) ||
-         json_object_set_new(root, "cluster-id", id_json(file->cluster.value)) == 0) &&
+         json_object_set_new(root, "cluster-id", json_hex_id(file->cluster.value)) == 0) &&
         put_pair(root, "join-record", file->join_record.cluster, file->join_record.member) &&
         put_pair(root, "left", file->left.cluster, file->left.member) &&
         (file->nonce[0] == '\0' || json_object_set_new(root, "nonce", json_string(file->nonce)) == 0) &&

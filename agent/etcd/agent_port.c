@@ -111,13 +111,12 @@ static struct disk_report parse_disk(const json_t *status)
 {
     static const enum disk_state states[] = {DISK_OK, DISK_SLOW, DISK_STALLED};
     const json_t *disk = json_object_get(status, "disk");
-    const char *state = json_get_text(disk, "state");
     struct disk_report report = {.fsync_us = microseconds_of(disk, "fsync_seconds"),
                                  .commit_us = microseconds_of(disk, "commit_seconds"),
                                  .has_passed_leadership = json_is_true(json_object_get(disk, "has_passed_leadership"))};
 
-    for (size_t i = 0; state != NULL && i < sizeof states / sizeof states[0]; i++)
-        if (strcmp(state, disk_state_name(states[i])) == 0)
+    for (size_t i = 0; i < sizeof states / sizeof states[0]; i++)
+        if (json_text_is(disk, "state", disk_state_name(states[i])))
             report.state = states[i];
     return report;
 }
@@ -285,12 +284,11 @@ static void on_identity_reply(void *self, const struct agent_reply *reply)
     struct agent_identity *out = query->out;
     const json_t *status = reply->status;
     const json_t *former = json_object_get(status, "former_cluster_ids");
-    const char *ready_reason = json_get_text(status, "ready_reason");
     struct cluster_id cluster = {status_id(status, "cluster_id")};
 
     if (cluster_id_differs(cluster, query->ours)) {
         *out = (struct agent_identity){.cluster = cluster, .former.is_known = json_is_array(former)};
-        out->is_ready = ready_reason != NULL && strcmp(ready_reason, reason_name(REASON_READY)) == 0;
+        out->is_ready = json_text_is(status, "ready_reason", reason_name(REASON_READY));
         out->former.count = read_cluster_ids(former, out->former.ids);
     }
 }
@@ -328,19 +326,11 @@ static void parse_last_data(const json_t *reported, struct last_data *out)
     out->applied_index = (uint64_t)applied;
 }
 
-static bool is_text(const json_t *object, const char *key, const char *expected)
-{
-    const char *text = json_get_text(object, key);
-
-    return text != NULL && strcmp(text, expected) == 0;
-}
-
 static void parse_abilities(const json_t *status, struct member_abilities *out)
 {
     const json_t *capabilities = json_object_get(status, "capabilities");
     const json_t *free_bytes = json_object_get(status, "volume_free_bytes");
     const json_t *is_writable = json_object_get(status, "volume_is_writable");
-    const char *version = json_get_text(status, "etcd_version");
 
     for (size_t i = 0; i < json_array_size(capabilities); i++) {
         const char *name = json_string_value(json_array_get(capabilities, i));
@@ -349,21 +339,20 @@ static void parse_abilities(const json_t *status, struct member_abilities *out)
     out->has_free_bytes = json_is_integer(free_bytes);
     out->free_bytes = json_integer_value(free_bytes);
     out->is_writable = json_is_boolean(is_writable) ? tri_from_json(is_writable) : TRI_UNKNOWN;
-    out->etcd_version = version_parse(version != NULL ? version : "");
+    out->etcd_version = version_parse(json_text_of(status, "etcd_version"));
 }
 
 static void parse_join_problem(const json_t *status, struct volume_report *out)
 {
     const json_t *waiting = json_object_get(status, "waiting");
-    const char *text;
+    const json_t *problem = json_is_object(waiting) ? waiting : json_object_get(status, "last_decision");
 
-    out->is_started = is_text(json_object_get(status, "plan"), "state", plan_state_name(PLAN_START));
-    out->is_refused = is_text(json_object_get(status, "plan"), "state", plan_state_name(PLAN_REFUSED));
+    out->is_started = json_text_is(json_object_get(status, "plan"), "state", plan_state_name(PLAN_START));
+    out->is_refused = json_text_is(json_object_get(status, "plan"), "state", plan_state_name(PLAN_REFUSED));
     for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++)
-        if (is_text(waiting, "reason", reason_name(reason_at(i))))
+        if (json_text_is(waiting, "reason", reason_name(reason_at(i))))
             out->waits_for = reason_at(i);
-    text = json_get_text(json_is_object(waiting) ? waiting : json_object_get(status, "last_decision"), "text");
-    snprintf(out->join_problem, sizeof out->join_problem, "%s", text != NULL ? text : "");
+    snprintf(out->join_problem, sizeof out->join_problem, "%s", json_text_of(problem, "text"));
 }
 
 static void parse_restore(const json_t *restore, struct volume_report *out)
@@ -374,8 +363,8 @@ static void parse_restore(const json_t *restore, struct volume_report *out)
     out->min_revision = min_revision > 0 && min_revision < INT64_MAX / 2 ? (uint64_t)min_revision : 0;
     out->takes_requests = json_is_object(restore);
     out->bootstraps = json_is_true(json_object_get(restore, "bootstraps"));
-    out->is_restoring = out->bootstraps || is_text(restore, "phase", restore_phase_name(RESTORE_PHASE_STOPPING));
-    out->has_withdrawn = is_text(restore, "phase", restore_phase_name(RESTORE_PHASE_WITHDRAWN));
+    out->is_restoring = out->bootstraps || json_text_is(restore, "phase", restore_phase_name(RESTORE_PHASE_STOPPING));
+    out->has_withdrawn = json_text_is(restore, "phase", restore_phase_name(RESTORE_PHASE_WITHDRAWN));
     out->is_stopped = json_is_true(json_object_get(restore, "is_stopped"));
     out->replaced_count = read_cluster_ids(replaced, out->replaced);
 }
@@ -385,12 +374,11 @@ static void on_volume_reply(void *reports, const struct agent_reply *reply)
 {
     struct volume_report *out = (struct volume_report *)reports + reply->index, reported = {0};
     const json_t *status = reply->status;
-    const char *volume = json_get_text(status, "volume");
     const json_t *quorum_age = json_object_get(json_object_get(status, "age_seconds"), "quorum_read");
 
     reported.cluster.value = status_id(status, "cluster_id");
     reported.member.value = status_id(status, "member_id");
-    reported.is_empty = volume != NULL && strcmp(volume, "empty") == 0;
+    reported.is_empty = json_text_is(status, "volume", "empty");
     reported.has_quorum =
         json_is_number(quorum_age) && json_number_value(quorum_age) < (double)LAST_DATA_AFTER_MS / 1000;
     (void)json_read_text(status, "slot", reported.slot, sizeof reported.slot);

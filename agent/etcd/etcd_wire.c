@@ -33,14 +33,6 @@ static bool read_text(const json_t *object, const char *key, char *out, size_t o
     return json_read_text(object, key, out, out_bytes);
 }
 
-static bool read_bool(const json_t *object, const char *key, bool *out)
-{
-    const json_t *value = json_object_get(object, key);
-
-    *out = json_is_true(value);
-    return value == NULL || json_is_boolean(value);
-}
-
 static json_t *load(const char *text, size_t bytes, struct usher_error *err)
 {
     json_error_t problem;
@@ -95,30 +87,21 @@ static bool has_blank_or_control(const char *text)
 
 static bool read_urls(const json_t *object, const char *key, struct url_list *out)
 {
-    const json_t *array = json_object_get(object, key), *value;
-    size_t i;
-
     out->count = 0;
-    if (array == NULL)
-        return true;
-    if (!json_is_array(array) || json_array_size(array) > MEMBER_URLS_MAX)
+    if (!json_read_urls(object, key, MEMBER_URLS_MAX, out->url, &out->count))
         return false;
-    json_array_foreach (array, i, value) {
-        if (!json_is_string(value) || json_string_length(value) == 0 || json_string_length(value) >= URL_BYTES ||
-            has_blank_or_control(json_string_value(value)))
+    for (size_t i = 0; i < out->count; i++)
+        if (out->url[i][0] == '\0' || has_blank_or_control(out->url[i]))
             return false;
-        memcpy(out->url[i], json_string_value(value), json_string_length(value) + 1);
-        out->count = i + 1;
-    }
     return true;
 }
 
 static bool read_member(const json_t *value, struct member *out)
 {
     return json_is_object(value) && read_u64(value, "ID", &out->id.value) && out->id.value != 0 &&
-           read_text(value, "name", out->name, sizeof out->name) && read_bool(value, "isLearner", &out->is_learner) &&
-           read_urls(value, "peerURLs", &out->peer_urls) && read_urls(value, "clientURLs", &out->client_urls) &&
-           out->peer_urls.count > 0;
+           read_text(value, "name", out->name, sizeof out->name) &&
+           json_read_bool(value, "isLearner", &out->is_learner) && read_urls(value, "peerURLs", &out->peer_urls) &&
+           read_urls(value, "clientURLs", &out->client_urls) && out->peer_urls.count > 0;
 }
 
 static bool is_among(const struct member *members, size_t count, struct member_id id)
@@ -231,7 +214,7 @@ bool etcd_wire_read_status(const char *text, size_t bytes, struct etcd_status *o
                    read_u64(root, "leader", &status.leader.value) && read_u64(root, "raftTerm", &status.raft_term) &&
                    read_u64(root, "raftIndex", &status.raft_index) &&
                    read_u64(root, "raftAppliedIndex", &status.raft_applied_index) &&
-                   read_u64(root, "dbSize", &db_size) && read_bool(root, "isLearner", &status.is_learner) &&
+                   read_u64(root, "dbSize", &db_size) && json_read_bool(root, "isLearner", &status.is_learner) &&
                    db_size <= INT64_MAX;
 
     if (is_read) {

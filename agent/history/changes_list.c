@@ -7,6 +7,7 @@
 
 #include "usher/store/timeline.h"
 #include "usher/util/base64.h"
+#include "usher/util/json_fields.h"
 #include "usher/util/key_text.h"
 
 enum { BASE64_BYTES_MAX = 16 * 1024 * 1024, INTERRUPT_CHECK_CHANGES = 4096 };
@@ -72,21 +73,12 @@ json_t *change_group_json(const struct change_group *group)
     return with_key(counts, group->is_one_key, (struct byte_view){group->prefix, group->prefix_bytes});
 }
 
-/* Takes ownership of `line`, which may be NULL. */
-static bool print_json_line(json_t *line)
-{
-    bool is_printed = line != NULL && json_dumpf(line, stdout, JSON_COMPACT) == 0 && putchar('\n') != EOF;
-
-    json_decref(line);
-    return is_printed;
-}
-
 static bool print_revision(struct changes_list *list, const struct change_group *group)
 {
     char time[TIMELINE_TIME_BYTES], key[KEY_TEXT_BYTES] = "";
 
     if (admin_wants_json(list->admin))
-        return print_json_line(change_group_json(group));
+        return json_print_line(stdout, change_group_json(group));
     if (list->line_count++ == 0)
         printf("%12s  %-24s  %8s  %8s  KEYS\n", "REVISION", "TIME", "PUTS", "DELETES");
     if (group->prefix_bytes > 0)
@@ -102,9 +94,9 @@ static bool print_key(struct changes_list *list, const struct change *change)
     char time[TIMELINE_TIME_BYTES], key[KEY_TEXT_BYTES];
 
     if (admin_wants_json(list->admin))
-        return print_json_line(with_key(json_pack("{sI ss? ss}", "revision", (json_int_t)change->revision, "time",
-                                                  time_text(change->time_ms, time), "type", type),
-                                        true, change->key));
+        return json_print_line(stdout, with_key(json_pack("{sI ss? ss}", "revision", (json_int_t)change->revision,
+                                                          "time", time_text(change->time_ms, time), "type", type),
+                                                true, change->key));
     if (list->line_count++ == 0)
         printf("%12s  %-24s  %-6s  KEY\n", "REVISION", "TIME", "TYPE");
     return printf("%12" PRIu64 "  %-24s  %-6s  %s\n", change->revision,

@@ -67,8 +67,8 @@ static json_t *result_json(const struct undelete *run)
     for (size_t i = UNDELETE_EXISTS; i < UNDELETE_VERDICTS; i++)
         (void)json_object_set_new(skipped, undelete_verdict_name((enum undelete_verdict)i),
                                   json_integer((json_int_t)run->planned[i] + (json_int_t)run->results[i]));
-    return json_pack("{so sI so so sI sI sI sI so sI}", "cluster_id", admin_id_json(run->cluster.value), "revision",
-                     (json_int_t)source->revision, "source_cluster_id", admin_id_json(source->cluster.value),
+    return json_pack("{so sI so so sI sI sI sI so sI}", "cluster_id", json_id_or_null(run->cluster.value), "revision",
+                     (json_int_t)source->revision, "source_cluster_id", json_id_or_null(source->cluster.value),
                      "snapshot", source->base[0] != '\0' ? foreign_text(source->base) : json_null(), "to_create",
                      (json_int_t)run->planned[UNDELETE_CREATE], "to_overwrite",
                      (json_int_t)run->planned[UNDELETE_OVERWRITE], "identical",

@@ -8,20 +8,15 @@
 
 #include "usher/core/join/trial_protocol.h"
 #include "usher/join/plan.h"
+#include "usher/util/json_fields.h"
 
 enum { FILE_BYTES = 8192 };
-
-static const char *text_of(const json_t *line, const char *key)
-{
-    const char *text = json_string_value(json_object_get(line, key));
-    return text != NULL ? text : "";
-}
 
 static bool read_json(const char *text, char out[EXIT_LOG_BYTES])
 {
     json_t *line = json_loads(text, 0, NULL);
-    const char *error = text_of(line, "error"), *message = text_of(line, "msg");
-    bool is_line = message[0] != '\0', is_warning = strcmp(text_of(line, "level"), "warn") == 0;
+    const char *error = json_text_of(line, "error"), *message = json_text_of(line, "msg");
+    bool is_line = message[0] != '\0', is_warning = json_text_is(line, "level", "warn");
 
     if (error[0] != '\0' &&
         strcmp(message, "discovery failed") == 0) /* etcd 3.5 to 3.7 log this for any startup error */

@@ -147,8 +147,7 @@ static bool has_cause(const json_t *status, const char *wanted)
     size_t i;
 
     json_array_foreach (json_object_get(json_object_get(status, "details"), "causes"), i, cause) {
-        const char *reason = json_get_text(cause, "reason");
-        if (reason != NULL && strcmp(reason, wanted) == 0)
+        if (json_text_is(cause, "reason", wanted))
             return true;
     }
     return false;

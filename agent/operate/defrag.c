@@ -6,6 +6,7 @@
 #include "maintenance_lock.h"
 #include "usher/core/operate/defrag_decision.h"
 #include "usher/join/survey.h"
+#include "usher/util/json_fields.h"
 
 /* Allows a slow disk to read, write and sync the data in use. A slower run may still succeed (SHRINK_OPEN). */
 enum { SLOW_BYTES_PER_MS = 4 * 1000, MIN_TIMEOUT_MS = 60 * 1000 };
@@ -153,7 +154,7 @@ static void warn_if_unchecked(const struct admin_command *admin, const struct en
 
     if (defrag_has_space(&facts, index) == TRI_YES)
         return;
-    (void)json_array_append_new(run->unchecked, admin_id_json(endpoint->member.value));
+    (void)json_array_append_new(run->unchecked, json_id_or_null(endpoint->member.value));
     admin_print(admin, "  warning: its free space was not checked (%s); it needs up to %.1f MB",
                 run->free_bytes[index] < 0 ? "no agent reports it for this member"
                                            : "the size of its data in use is unknown",
@@ -207,7 +208,7 @@ static bool defragment(struct admin_command *admin, const struct admin_decision 
         }
         print_result(admin, endpoint->address, world_now_ms(world) - began_ms);
     }
-    (void)json_array_append_new(run->defragmented, admin_id_json(decision->target.value));
+    (void)json_array_append_new(run->defragmented, json_id_or_null(decision->target.value));
     mark_done(&run->progress, decision->target);
     return true;
 }
@@ -256,7 +257,7 @@ static enum usher_exit run_steps(struct admin_command *admin, struct usher_error
         explain_no_space(admin, err);
     admin->state = NULL;
     admin_print_result(admin, result, admin->decision.reason, err,
-                       json_pack("{so sb so so}", "member", admin_id_json(admin->decision.target.value), "dry_run",
+                       json_pack("{so sb so so}", "member", json_id_or_null(admin->decision.target.value), "dry_run",
                                  admin->settings->is_dry_run, "defragmented", run.defragmented, "free_space_unchecked",
                                  run.unchecked));
     return result;

@@ -91,8 +91,6 @@ void admin_print_result(const struct admin_command *admin, enum usher_exit exit,
         json_decref(result);
 }
 
-json_t *admin_id_json(uint64_t id) { return id == 0 ? json_null() : json_hex_id(id); }
-
 /* --- Disconnected members, according to the voters' peer metrics --- */
 static size_t print_disconnected_voters(const struct admin_command *admin, const struct member *to,
                                         struct connectivity_sample *asked)

@@ -6,6 +6,7 @@
 #include "usher/core/operate/remove_member_decision.h"
 #include "usher/core/operate/replace_decision.h"
 #include "usher/join/observe.h"
+#include "usher/util/json_fields.h"
 
 enum { SET_READ_MS = 3000, FREE_SPACE_MS = 1000 };
 
@@ -129,9 +130,9 @@ static enum usher_exit run_steps(struct admin_command *admin, struct usher_error
     admin->state = NULL;
     admin->facts.set = NULL;
     admin_print_result(admin, result, admin->decision.reason, err,
-                       json_pack("{so ss? so sb}", "member", admin_id_json(run.found.value), "member_state",
+                       json_pack("{so ss? so sb}", "member", json_id_or_null(run.found.value), "member_state",
                                  run.found_state, "plan",
-                                 member_id_is_known(run.found) ? admin_id_json(run.found.value) : json_string("none"),
+                                 member_id_is_known(run.found) ? json_id_or_null(run.found.value) : json_string("none"),
                                  "dry_run", admin->settings->is_dry_run));
     return result;
 }

@@ -166,7 +166,7 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     }
     listed = member_list_find(&rescue->facts.list, decision.target);
     admin_print_result(admin, result, decision.reason, err,
-                       json_pack("{so so}", "member", admin_id_json(decision.target.value), "pod",
+                       json_pack("{so so}", "member", json_id_or_null(decision.target.value), "pod",
                                  foreign_text(listed != NULL ? listed->name : "")));
     free(rescue);
     return result;

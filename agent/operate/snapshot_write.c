@@ -64,7 +64,7 @@ static void print_result(const struct admin_command *admin, const struct timelin
                                  (json_int_t)result->revision, "time",
                                  result->time_ms > 0 ? timeline_time_text(result->time_ms, time) : NULL, "bytes",
                                  (json_int_t)file.bytes, "sha256", file.sha256, "cluster",
-                                 admin_id_json(result->cluster.value), "base", foreign_text(result->base), "segments",
+                                 json_id_or_null(result->cluster.value), "base", foreign_text(result->base), "segments",
                                  (json_int_t)result->segment_count, "ends_before_target",
                                  result->ends_before_target[0] != '\0'));
 }

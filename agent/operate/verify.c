@@ -8,6 +8,7 @@
 #include "usher/core/cluster/version.h"
 #include "usher/core/operate/verify_decision.h"
 #include "usher/operate/admin.h"
+#include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 
 enum { SETTLE_MS = 10 * 1000, LIST_MS = 2000, HASH_MS = 10 * 60 * 1000, TRIES = 5, CELL_BYTES = 64 };
@@ -200,8 +201,8 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     else
         result = admin_explain(admin, &decision, err);
     admin_print_result(admin, result, decision.reason, err,
-                       json_pack("{so so sI}", "member", admin_id_json(decision.target.value), "cluster_id",
-                                 admin_id_json(admin->usher.view.cluster.value), "revision",
+                       json_pack("{so so sI}", "member", json_id_or_null(decision.target.value), "cluster_id",
+                                 json_id_or_null(admin->usher.view.cluster.value), "revision",
                                  (json_int_t)check->facts.revision));
     free(check);
     return result;

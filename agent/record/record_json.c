@@ -395,19 +395,6 @@ static bool read_members(json_t *members, struct restore_request *out)
     return members == NULL || json_is_object(members);
 }
 
-static bool read_old_endpoints(const json_t *urls, struct restore_request *out)
-{
-    const json_t *value;
-    size_t i;
-
-    json_array_foreach (urls, i, value) {
-        if (i >= REMEMBERED_MAX || !json_is_string(value) || json_string_length(value) >= URL_BYTES)
-            return false;
-        memcpy(out->old_endpoints[out->old_endpoint_count++], json_string_value(value), json_string_length(value) + 1);
-    }
-    return urls == NULL || json_is_array(urls);
-}
-
 bool restore_request_read(const json_t *object, struct restore_request *out)
 {
     memset(out, 0, sizeof *out);
@@ -427,7 +414,7 @@ bool restore_request_read(const json_t *object, struct restore_request *out)
            json_read_count(object, "revision", &out->revision) &&
            json_read_count(object, "min-revision", &out->min_revision) &&
            read_members(json_object_get(object, "members"), out) &&
-           read_old_endpoints(json_object_get(object, "old-endpoints"), out);
+           json_read_urls(object, "old-endpoints", REMEMBERED_MAX, out->old_endpoints, &out->old_endpoint_count);
 }
 
 static bool put_request_lists(json_t *object, const struct restore_request *request)

@@ -104,7 +104,7 @@ static void write_build_info(struct bounded_text *text, const char *name, const 
 static void write_checks(struct bounded_text *text, const char *name, const json_t *checks)
 {
     for (size_t i = 0; i < json_array_size(checks); i++)
-        labelled(text, name, "check", value_text(json_array_get(checks, i), "name"),
+        labelled(text, name, "check", json_text_of(json_array_get(checks, i), "name"),
                  value_is_true(json_array_get(checks, i), "ok"));
 }
 
@@ -145,7 +145,7 @@ static void write_other_learner(struct bounded_text *text, const char *name, con
 {
     if (json_is_object(other))
         (void)bounded_text_printf(text, "etcd_usher_%s{member=\"%s\",started=\"%s\"} %.3f\n", name,
-                                  value_text(other, "id"), value_is_true(other, "is_started") ? "true" : "false",
+                                  json_text_of(other, "id"), value_is_true(other, "is_started") ? "true" : "false",
                                   value_seconds(other, "seconds"));
 }
 
@@ -177,10 +177,10 @@ static void write_versions(struct bounded_text *text, const char *name, const js
     static const char plain[] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-+_";
 
     for (size_t i = 0; i < json_array_size(members); i++) {
-        const char *version = value_text(json_array_get(members, i), "version");
+        const char *version = json_text_of(json_array_get(members, i), "version");
         char label[VERSION_BYTES];
         size_t first = 0;
-        while (strcmp(value_text(json_array_get(members, first), "version"), version) != 0)
+        while (strcmp(json_text_of(json_array_get(members, first), "version"), version) != 0)
             first++;
         if (first < i || version[0] == '\0')
             continue;

@@ -127,12 +127,12 @@ static void add_page(struct bounded_text *text, const json_t *status, const stru
 
     add(text, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
               "content=\"width=device-width\"><title>");
-    add_escaped(text, value_text(status, "name"));
+    add_escaped(text, json_text_of(status, "name"));
     add(text, " - etcd</title><noscript><meta http-equiv=\"refresh\" content=\"2\"></noscript><link rel=\"icon\" "
               "href=\"data:,\">\n<style>");
     add(text, style);
     add(text, "</style></head>\n<body><main>\n<h1>etcd cluster <code>");
-    add_escaped(text, value_text(status, "cluster_id"));
+    add_escaped(text, json_text_of(status, "cluster_id"));
     add(text, "</code></h1>\n<dl>\n");
     (void)display_summarize_restore(status, &sink);
     display_summarize(display, status, &sink);
@@ -140,7 +140,7 @@ static void add_page(struct bounded_text *text, const json_t *status, const stru
     add_members(text, display);
     add(text, "<footer><a href=\"status\">status</a> <a href=\"metrics\">metrics</a> <a "
               "href=\"readyz?verbose\">readyz</a> etcd-usher ");
-    add_escaped(text, value_text(status, "version"));
+    add_escaped(text, json_text_of(status, "version"));
     add(text, "</footer></main>\n<script>");
     add(text, script);
     add(text, "</script></body></html>\n");

@@ -8,20 +8,15 @@
 
 #include "sites.h"
 #include "usher/compiler.h"
+#include "usher/util/json_fields.h"
 
 /* -- accessors for the status document: a missing, null or mistyped value is unknown -- */
-static inline const char *value_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
-}
-
 static inline bool value_is_true(const json_t *object, const char *key)
 {
     return json_is_true(json_object_get(object, key));
 }
 
-static inline bool value_is_voter(const json_t *member) { return strcmp(value_text(member, "role"), "learner") != 0; }
+static inline bool value_is_voter(const json_t *member) { return !json_text_is(member, "role", "learner"); }
 
 /* -1 = unknown. */
 static inline json_int_t value_count(const json_t *object, const char *key)

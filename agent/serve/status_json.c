@@ -33,15 +33,6 @@ static void append(json_t **array, json_t *value)
 
 static json_t *text_or_null(const char *text) { return text[0] ? foreign_text(text) : json_null(); }
 
-static json_t *id_or_null(uint64_t id)
-{
-    if (id == 0)
-        return json_null();
-    char hex[ID_TEXT_BYTES];
-    id_to_hex(id, hex);
-    return json_string(hex);
-}
-
 static json_t *tri_or_null(enum tri value)
 {
     return value == TRI_UNKNOWN ? json_null() : json_boolean(value == TRI_YES);
@@ -196,7 +187,7 @@ static json_t *member_object(const struct published_status *published, const str
         append(&alarms, json_string("CORRUPT"));
     if (member->has_no_space)
         append(&alarms, json_string("NOSPACE"));
-    put(&object, "id", id_or_null(member->id.value));
+    put(&object, "id", json_id_or_null(member->id.value));
     put(&object, "name", text_or_null(member->name));
     put(&object, "role", json_string(member->is_learner ? "learner" : "voter"));
     put(&object, "is_started", json_boolean(member->is_started));
@@ -262,7 +253,7 @@ static json_t *other_learner_object(const struct published_status *published, in
     if (published->other_learner.id.value == 0)
         return json_null();
     json_t *object = json_object();
-    put(&object, "id", id_or_null(published->other_learner.id.value));
+    put(&object, "id", json_id_or_null(published->other_learner.id.value));
     put(&object, "is_started", json_boolean(published->other_learner.is_started));
     put(&object, "seconds", seconds_since(published->other_learner.since_ms, now_ms));
     put(&object, "text", text_or_null(published->other_learner.text));
@@ -291,7 +282,7 @@ static json_t *changes_object(const struct published_status *published)
     put(&value, "every_seconds", json_real((double)changes->every_ms / 1000.0));
     put(&value, "lag_seconds", changes->lag_ms < 0 ? json_null() : seconds_since(0, changes->lag_ms));
     put(&value, "is_late", json_boolean(changes->is_late));
-    put(&value, "uploaded_by", id_or_null(changes->shipper.value));
+    put(&value, "uploaded_by", json_id_or_null(changes->shipper.value));
     put(&value, "can_upload", json_boolean(changes->report.can_ship));
     put(&value, "is_uploading", json_boolean(changes->report.is_shipping));
     put(&value, "failures", count_of(published->counters.shipping_failures));
@@ -324,7 +315,7 @@ static json_t *last_data_object(const struct last_data *data)
         return json_null();
     json_t *members = json_array();
     for (size_t i = 0; i < data->member_count; i++)
-        append(&members, json_pack("{so ss so}", "id", id_or_null(data->members[i].id.value), "role",
+        append(&members, json_pack("{so ss so}", "id", json_id_or_null(data->members[i].id.value), "role",
                                    data->members[i].is_learner ? "learner" : "voter", "peer_url",
                                    text_or_null(data->members[i].peer_url)));
     return json_pack("{so so so}", "applied_index", count_of(data->applied_index), "revision", count_of(data->revision),
@@ -335,8 +326,8 @@ static json_t *other_cluster_object(const struct other_cluster *other)
 {
     if (!cluster_id_is_known(other->id))
         return json_null();
-    return json_pack("{so so sb}", "cluster_id", id_or_null(other->id.value), "address", text_or_null(other->address),
-                     "has_quorum", other->has_quorum);
+    return json_pack("{so so sb}", "cluster_id", json_id_or_null(other->id.value), "address",
+                     text_or_null(other->address), "has_quorum", other->has_quorum);
 }
 
 static json_t *cluster_ids(const struct cluster_id *ids, size_t count)
@@ -344,7 +335,7 @@ static json_t *cluster_ids(const struct cluster_id *ids, size_t count)
     json_t *array = json_array();
 
     for (size_t i = 0; i < count; i++)
-        append(&array, id_or_null(ids[i].value));
+        append(&array, json_id_or_null(ids[i].value));
     return array;
 }
 
@@ -355,7 +346,7 @@ static json_t *alarms_array(const struct alarm_list *list)
     json_t *alarms = json_array();
     for (size_t i = 0; i < list->count; i++)
         append(&alarms, json_pack("{ss so}", "type", alarm_type_name(list->alarms[i].type), "member_id",
-                                  id_or_null(list->alarms[i].member.value)));
+                                  json_id_or_null(list->alarms[i].member.value)));
     return alarms;
 }
 
@@ -433,8 +424,8 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "version", json_string(version));
     put(&root, "name", text_or_null(published->name));
     put(&root, "slot", text_or_null(published->slot));
-    put(&root, "member_id", id_or_null(published->member.value));
-    put(&root, "cluster_id", id_or_null(published->cluster.value));
+    put(&root, "member_id", json_id_or_null(published->member.value));
+    put(&root, "cluster_id", json_id_or_null(published->cluster.value));
     put(&root, "client_url", text_or_null(published->client_url));
     put(&root, "volume", json_string(volume_name(published->volume)));
     put(&root, "volume_free_bytes", count_if(published->free_bytes >= 0, (uint64_t)published->free_bytes));

@@ -7,8 +7,8 @@
 
 static const char *name_of(const json_t *member)
 {
-    const char *name = value_text(member, "name");
-    return name[0] != '\0' ? name : value_text(member, "slot"); /* etcd has a name only once the member has started */
+    const char *name = json_text_of(member, "name");
+    return name[0] != '\0' ? name : json_text_of(member, "slot"); /* etcd has a name only once the member has started */
 }
 
 void display_write_size(json_int_t bytes, char out[CELL_BYTES])
@@ -38,7 +38,7 @@ static struct cell state_of(const json_t *member)
 {
     const json_t *is_healthy = json_object_get(member, "is_healthy");
     const char *alarm = json_string_value(json_array_get(json_object_get(member, "alarms"), 0));
-    const char *disk = value_text(json_object_get(member, "disk"), "state");
+    const char *disk = json_text_of(json_object_get(member, "disk"), "state");
 
     if (alarm != NULL) {
         struct cell cell = {.tone = TONE_BAD};
@@ -67,20 +67,20 @@ static struct cell state_of(const json_t *member)
 static void put_member(struct cell cells[COLUMNS], const json_t *member, const char *own_id)
 {
     json_int_t size = value_count(member, "db_size_bytes"), in_use = value_count(member, "db_in_use_bytes");
-    const char *id = value_text(member, "id"), *role = value_text(member, "role");
+    const char *id = json_text_of(member, "id"), *role = json_text_of(member, "role");
 
     for (size_t i = 0; i < COLUMNS; i++)
         snprintf(cells[i].text, CELL_BYTES, "%s", i == COLUMN_HERE ? "" : "-");
     put_text(&cells[COLUMN_HERE], id[0] != '\0' && strcmp(id, own_id) == 0 ? ">" : "");
     put_text(&cells[COLUMN_NAME], name_of(member));
     put_text(&cells[COLUMN_ID], id);
-    put_text(&cells[COLUMN_SLOT], value_text(member, "slot"));
+    put_text(&cells[COLUMN_SLOT], json_text_of(member, "slot"));
     put_text(&cells[COLUMN_ROLE], value_is_true(member, "is_leader") ? "leader" : role);
     cells[COLUMN_ROLE].tone = value_is_true(member, "is_leader") ? TONE_STRONG
                               : strcmp(role, "learner") == 0     ? TONE_WARNING
                                                                  : TONE_PLAIN;
-    if (value_text(member, "version")[0] != '\0')
-        snprintf(cells[COLUMN_VERSION].text, CELL_BYTES, "%.16s", value_text(member, "version"));
+    if (json_text_of(member, "version")[0] != '\0')
+        snprintf(cells[COLUMN_VERSION].text, CELL_BYTES, "%.16s", json_text_of(member, "version"));
     if (size >= 0)
         display_write_size(size, cells[COLUMN_SIZE].text);
     if (size > 0 && in_use >= 0 && in_use <= size)
@@ -98,7 +98,7 @@ static int compare(const void *a, const void *b)
 
     if (order == 0)
         order = strverscmp(name_of(left->member), name_of(right->member));
-    return order != 0 ? order : strcmp(value_text(left->member, "id"), value_text(right->member, "id"));
+    return order != 0 ? order : strcmp(json_text_of(left->member, "id"), json_text_of(right->member, "id"));
 }
 
 void display_find_sites(const json_t *array, struct sites *out)
@@ -108,9 +108,9 @@ void display_find_sites(const json_t *array, struct sites *out)
 
     for (size_t i = 0; i < count; i++) {
         const json_t *member = json_array_get(array, i);
-        members[i] = (struct site_member){.name = value_text(member, "name"),
-                                          .slot = value_text(member, "slot"),
-                                          .peer_url = value_text(member, "peer_url"),
+        members[i] = (struct site_member){.name = json_text_of(member, "name"),
+                                          .slot = json_text_of(member, "slot"),
+                                          .peer_url = json_text_of(member, "peer_url"),
                                           .is_voter = value_is_voter(member)};
     }
     sites_find(members, count, out);
@@ -130,7 +130,7 @@ struct display *display_new(const json_t *status)
     }
     qsort(display->rows, display->count, sizeof display->rows[0], compare);
     for (size_t i = 0; i < display->count; i++) {
-        put_member(display->rows[i].cells, display->rows[i].member, value_text(status, "member_id"));
+        put_member(display->rows[i].cells, display->rows[i].member, json_text_of(status, "member_id"));
         put_text(&display->rows[i].cells[COLUMN_SITE], display->sites.names[display->rows[i].site]);
     }
     return display;

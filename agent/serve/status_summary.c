@@ -32,7 +32,7 @@ static bool check_passes(const json_t *status, const char *name)
     const json_t *checks = json_object_get(status, "ready_checks");
 
     for (size_t i = 0; i < json_array_size(checks); i++)
-        if (strcmp(value_text(json_array_get(checks, i), "name"), name) == 0)
+        if (strcmp(json_text_of(json_array_get(checks, i), "name"), name) == 0)
             return value_is_true(json_array_get(checks, i), "ok");
     return false;
 }
@@ -53,7 +53,7 @@ static const char *restore_phase(const json_t *status)
 {
     const json_t *restore = json_object_get(status, "restore");
 
-    return value_is_true(restore, "is_in_progress") ? value_text(restore, "phase") : NULL;
+    return value_is_true(restore, "is_in_progress") ? json_text_of(restore, "phase") : NULL;
 }
 
 bool display_summarize_restore(const json_t *status, const struct summary_sink *sink)
@@ -189,26 +189,26 @@ static void print_learner(const json_t *learner, const char *name, const struct 
 static void print_wait(const json_t *status, const json_t *waiting, const struct summary_sink *sink)
 {
     const json_t *last = json_object_get(status, "last_decision");
-    const char *reason = value_text(waiting, "reason"), *text = value_text(waiting, "text");
+    const char *reason = json_text_of(waiting, "reason"), *text = json_text_of(waiting, "text");
     double seconds = value_seconds(waiting, "seconds");
 
-    if (strcmp(reason, value_text(last, "reason")) == 0 && value_text(last, "text")[0] != '\0') /* not truncated */
-        text = value_text(last, "text");
-    print_message(sink, "waiting", TONE_WARNING, text[0] != '\0' ? text : value_text(waiting, "sentence"));
+    if (strcmp(reason, json_text_of(last, "reason")) == 0 && json_text_of(last, "text")[0] != '\0') /* not truncated */
+        text = json_text_of(last, "text");
+    print_message(sink, "waiting", TONE_WARNING, text[0] != '\0' ? text : json_text_of(waiting, "sentence"));
     if (seconds >= 0)
         summary_printf(sink, "since", TONE_PLAIN, "%.0f s", seconds);
 }
 
 static bool is_held(const json_t *status)
 {
-    const char *plan = value_text(json_object_get(status, "plan"), "state");
+    const char *plan = json_text_of(json_object_get(status, "plan"), "state");
     return strcmp(plan, "refused") == 0 || strcmp(plan, "removed") == 0 || strcmp(plan, "hold") == 0;
 }
 
 /* Uses our name in the member list, with its site if needed, or else the configured name. */
 static void own_name(const struct display *display, const json_t *status, char out[CELL_BYTES])
 {
-    const char *name = value_text(status, "name");
+    const char *name = json_text_of(status, "name");
 
     snprintf(out, CELL_BYTES, "%s", name[0] != '\0' ? name : "the member");
     for (size_t i = 0; i < display->count; i++)
@@ -238,20 +238,20 @@ static void print_pod(const struct display *display, const json_t *status, bool 
     if (is_ready)
         summary_printf(sink, "this pod", TONE_GOOD, "%s is ready", name);
     else
-        summary_printf(sink, "this pod", TONE_BAD, "%s is not ready: %s", name, value_text(status, "ready_sentence"));
+        summary_printf(sink, "this pod", TONE_BAD, "%s is not ready: %s", name, json_text_of(status, "ready_sentence"));
     if (json_is_object(waiting))
         print_wait(status, waiting, sink);
-    else if (is_held(status) && value_text(last, "text")[0] != '\0')
-        print_message(sink, "on hold", TONE_BAD, value_text(last, "text"));
-    else if (!is_ready && strcmp(value_text(last, "action"), "refuse") == 0) /* etcd fails to start */
-        print_message(sink, "error", TONE_BAD, value_text(last, "text"));
+    else if (is_held(status) && json_text_of(last, "text")[0] != '\0')
+        print_message(sink, "on hold", TONE_BAD, json_text_of(last, "text"));
+    else if (!is_ready && json_text_is(last, "action", "refuse")) /* etcd fails to start */
+        print_message(sink, "error", TONE_BAD, json_text_of(last, "text"));
     else if (value_is_true(leave, "is_leaving"))
-        print_message(sink, "leaving", TONE_WARNING, value_text(leave, "text"));
+        print_message(sink, "leaving", TONE_WARNING, json_text_of(leave, "text"));
     else if (json_is_object(json_object_get(status, "learner")))
         print_learner(json_object_get(status, "learner"), "", sink);
-    else if (!is_ready && !next_is_printed && value_text(status, "ready_remedy")[0] != '\0' &&
-             has_remedy(value_text(status, "ready_reason")))
-        summary_printf(sink, "next", TONE_STRONG, "%s", value_text(status, "ready_remedy"));
+    else if (!is_ready && !next_is_printed && json_text_of(status, "ready_remedy")[0] != '\0' &&
+             has_remedy(json_text_of(status, "ready_reason")))
+        summary_printf(sink, "next", TONE_STRONG, "%s", json_text_of(status, "ready_remedy"));
 }
 
 static void print_clients(const json_t *status, const struct summary_sink *sink)
@@ -263,7 +263,7 @@ static void print_clients(const json_t *status, const struct summary_sink *sink)
         return;
     for (size_t i = 0; i < json_array_size(addresses) && i < CLIENTS_SHOWN; i++) {
         const json_t *client = json_array_get(addresses, i);
-        text_append(text, sizeof text, ", ", "%.64s (%lld)", value_text(client, "address"),
+        text_append(text, sizeof text, ", ", "%.64s (%lld)", json_text_of(client, "address"),
                     value_count(client, "connections"));
     }
     if (json_array_size(addresses) > CLIENTS_SHOWN)
@@ -297,7 +297,7 @@ static void print_snapshot_failures(const struct display *display, const json_t 
         struct message message;
         char name[CELL_BYTES];
         if (!value_is_true(member, "snapshot_failed") ||
-            strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
+            strcmp(json_text_of(member, "id"), json_text_of(status, "member_id")) == 0)
             continue;
         display_name(display, i, name);
         message_set(&message, "%s failed to take the last scheduled snapshot", name);
@@ -324,7 +324,7 @@ static void print_changes(const struct display *display, const json_t *changes, 
     else if (lag_s >= 0)
         text_append(text, sizeof text, "", ", up to date");
     for (size_t i = 0; i < display->count; i++)
-        if (strcmp(value_text(display->rows[i].member, "id"), value_text(changes, "uploaded_by")) == 0) {
+        if (strcmp(json_text_of(display->rows[i].member, "id"), json_text_of(changes, "uploaded_by")) == 0) {
             display_name(display, i, name);
             text_append(text, sizeof text, "", ", uploaded by %s", name);
         }
@@ -345,7 +345,7 @@ static void print_snapshots(const struct display *display, const json_t *status,
         write_age(value_count(last, "age_seconds"), age);
         display_write_size(value_count(last, "bytes"), size);
         summary_printf(sink, "snapshot", tone, "%s ago, %s, revision %lld: %.2000s", age, size,
-                       value_count(last, "revision"), value_text(last, "place"));
+                       value_count(last, "revision"), json_text_of(last, "place"));
     } else {
         summary_printf(sink, "snapshot", tone, "none yet%s",
                        value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");
@@ -361,16 +361,16 @@ static void print_disks(const struct display *display, const json_t *status, con
     for (size_t i = 0; i < display->count; i++) {
         const json_t *member = display->rows[i].member, *disk = json_object_get(member, "disk");
         char name[CELL_BYTES], commit[64] = "";
-        if (strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
+        if (strcmp(json_text_of(member, "id"), json_text_of(status, "member_id")) == 0)
             continue;
         display_name(display, i, name);
         if (value_seconds(disk, "commit_seconds") > 0)
             snprintf(commit, sizeof commit, ", and a database commit %.1f ms",
                      value_seconds(disk, "commit_seconds") * 1000);
-        if (strcmp(value_text(disk, "state"), "stalled") == 0)
+        if (json_text_is(disk, "state", "stalled"))
             summary_printf(sink, "disk", TONE_BAD, "%s completes no write to its disk: check its volume and its node",
                            name);
-        else if (strcmp(value_text(disk, "state"), "slow") == 0)
+        else if (json_text_is(disk, "state", "slow"))
             summary_printf(sink, "disk", TONE_WARNING, "%s has a slow disk: on average a WAL fsync takes %.1f ms%s",
                            name, value_seconds(disk, "fsync_seconds") * 1000, commit);
     }
@@ -400,7 +400,7 @@ static void print_other_learners(const struct display *display, const json_t *st
     for (size_t i = 0; i < display->count; i++) {
         const json_t *member = display->rows[i].member, *learner = json_object_get(member, "learner");
         char name[CELL_BYTES];
-        if (!json_is_object(learner) || strcmp(value_text(member, "id"), value_text(status, "member_id")) == 0)
+        if (!json_is_object(learner) || strcmp(json_text_of(member, "id"), json_text_of(status, "member_id")) == 0)
             continue;
         is_printed = true;
         display_name(display, i, name);
@@ -408,11 +408,11 @@ static void print_other_learners(const struct display *display, const json_t *st
     }
     if (!json_is_object(other) || is_printed)
         return;
-    summary_printf(sink, "joining", TONE_WARNING, "%s", value_text(other, "text"));
+    summary_printf(sink, "joining", TONE_WARNING, "%s", json_text_of(other, "text"));
     if (!value_is_true(other, "is_started") && value_seconds(other, "seconds") >= (double)NOT_STARTED_SECONDS)
         summary_printf(sink, "next", TONE_STRONG,
                        "start the learner, or remove it with `etcd-usher remove-member %.20s`; it blocks other joins",
-                       value_text(other, "id"));
+                       json_text_of(other, "id"));
 }
 
 void display_summarize(const struct display *display, const json_t *status, const struct summary_sink *sink)

@@ -102,7 +102,7 @@ static void print_line(const struct display *display, members sources, const cha
  * plugin has copied it there. */
 static bool has_cluster_local_name(const json_t *member)
 {
-    struct url_span host = url_split(value_text(member, "peer_url")).host;
+    struct url_span host = url_split(json_text_of(member, "peer_url")).host;
     const char *dot = memchr(host.start, '.', host.length);
 
     return dot != NULL && url_domain_is_cluster_local(dot + 1);
@@ -123,7 +123,7 @@ void display_summarize_network(const struct display *display, const struct summa
     members denied[MEMBERS_MAX] = {0}, isolated = 0, reported = 0;
 
     for (size_t to = 0; to < display->count; to++) {
-        const char *id = value_text(display->rows[to].member, "id");
+        const char *id = json_text_of(display->rows[to].member, "id");
         size_t asked = 0, no = 0;
         for (size_t from = 0; from < display->count; from++) {
             const json_t *reaches = json_object_get(json_object_get(display->rows[from].member, "reaches"), id);

@@ -10,14 +10,7 @@ const char *store_sum_text(const unsigned char sum[STORE_SUM_BYTES], char out[ST
 }
 
 /* Takes ownership of `object`, which may be NULL. */
-static bool print_line(FILE *to, json_t *object)
-{
-    bool is_printed =
-        object != NULL && json_dumpf(object, to, JSON_COMPACT) == 0 && fputc('\n', to) != EOF && fflush(to) == 0;
-
-    json_decref(object);
-    return is_printed;
-}
+static bool print_line(FILE *to, json_t *object) { return json_print_line(to, object) && fflush(to) == 0; }
 
 bool store_print_result(FILE *to, const char *location, const struct store_result *result, const char *space_warning,
                         uint64_t restorable_revision, struct usher_error *err)

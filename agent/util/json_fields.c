@@ -36,9 +36,43 @@ bool json_read_count(const json_t *object, const char *key, uint64_t *out)
     return true;
 }
 
+bool json_read_urls(const json_t *object, const char *key, size_t max, char (*out_urls)[URL_BYTES], size_t *out_count)
+{
+    const json_t *urls = json_object_get(object, key), *value;
+    size_t i;
+
+    json_array_foreach (urls, i, value) {
+        if (i >= max || !json_is_string(value) || json_string_length(value) >= URL_BYTES)
+            return false;
+        memcpy(out_urls[i], json_string_value(value), json_string_length(value) + 1);
+        *out_count = i + 1;
+    }
+    return urls == NULL || json_is_array(urls);
+}
+
+bool json_read_bool(const json_t *object, const char *key, bool *out)
+{
+    const json_t *value = json_object_get(object, key);
+
+    *out = json_is_true(value);
+    return value == NULL || json_is_boolean(value);
+}
+
 const char *json_get_text(const json_t *object, const char *key)
 {
     return json_string_value(json_object_get(object, key));
+}
+
+const char *json_text_of(const json_t *object, const char *key)
+{
+    const char *text = json_get_text(object, key);
+    return text != NULL ? text : "";
+}
+
+bool json_text_is(const json_t *object, const char *key, const char *expected)
+{
+    const char *text = json_get_text(object, key);
+    return text != NULL && strcmp(text, expected) == 0;
 }
 
 json_t *json_hex_id(uint64_t id)
@@ -47,6 +81,16 @@ json_t *json_hex_id(uint64_t id)
 
     id_to_hex(id, text);
     return json_string(text);
+}
+
+json_t *json_id_or_null(uint64_t id) { return id == 0 ? json_null() : json_hex_id(id); }
+
+bool json_print_line(FILE *to, json_t *object)
+{
+    bool is_printed = object != NULL && json_dumpf(object, to, JSON_COMPACT) == 0 && fputc('\n', to) != EOF;
+
+    json_decref(object);
+    return is_printed;
 }
 
 json_t *foreign_text(const char *text)

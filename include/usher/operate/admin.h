@@ -131,8 +131,6 @@ void admin_print_json(const struct admin_command *admin, struct json_t *object);
 /* The same for `fields` together with "ok", "reason" and "message". The message of a failure is err's text. */
 void admin_print_result(const struct admin_command *admin, enum usher_exit exit, enum reason reason,
                         const struct usher_error *err, struct json_t *fields);
-/* Returns the ID in hex, or null if it is unknown. */
-struct json_t *admin_id_json(uint64_t id);
 
 extern const struct admin_ops admin_transfer_leader_ops; /* `etcd-usher transfer-leader [MEMBER]` */
 extern const struct admin_ops admin_remove_member_ops;   /* `etcd-usher remove-member MEMBER...` or `--other-side` */
