@@ -74,8 +74,7 @@ static bool choose_range(struct listing *listing, const struct snapshot_history 
     } else {
         return true;
     }
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool list_copy(struct listing *listing, const struct change_sink *sink, struct usher_error *err)

@@ -100,8 +100,7 @@ static bool check_usage(const struct undelete *run, struct usher_error *err)
     } else {
         return true;
     }
-    err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 /* A write beyond the quota raises the NOSPACE alarm, which stops the writes of all clients. */
@@ -156,8 +155,7 @@ static bool end_unconfirmed(struct undelete *run, struct usher_error *err)
     if (run->admin->settings->is_dry_run || admin_wants_json(run->admin))
         return true;
     usher_error_reason(err, run->reason);
-    err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 static bool undelete(struct undelete *run, struct usher_error *err)

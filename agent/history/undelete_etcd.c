@@ -147,8 +147,7 @@ static bool may_continue(const struct undelete *run, struct usher_error *err)
         return true;
     usher_error_set(err, "the command did not finish in time");
     usher_error_seen(err, "%s", run->last_problem.text);
-    err->exit = USHER_EXIT_TIMEOUT;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_TIMEOUT);
 }
 
 static enum undelete_outcome call_once(struct undelete *run, const char *path, const char *body, json_t **out_reply,

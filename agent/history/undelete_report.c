@@ -25,8 +25,7 @@ bool undelete_refuse(struct undelete *run, enum reason reason, struct usher_erro
 {
     run->reason = reason;
     usher_error_reason(err, reason);
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 const char *undelete_verdict_name(enum undelete_verdict verdict) { return verdicts[verdict].name; }

@@ -48,7 +48,7 @@ bool import_refuse(enum reason reason, const struct import_key_list *keys, struc
     usher_error_seen(err, "%s", keys->text);
     if (keys->count > IMPORT_NAMES_SHOWN)
         usher_error_seen(err, " and %zu more", keys->count - IMPORT_NAMES_SHOWN);
-    return import_mark_refused(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 /* Applies --dest-prefix. NULL without memory. */

@@ -73,7 +73,7 @@ bool import_usage_fits(const struct import_usage *usage, uint64_t limit_bytes, s
     usher_error_next(
         err,
         "raise the container's memory limit, run the command on another machine, or import in parts with --prefix");
-    return import_mark_refused(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 size_t import_largest_node_bytes(uint64_t limit_bytes)
@@ -153,7 +153,7 @@ static bool cannot_write(const struct import_spool *spool, int number, struct us
     usher_error_seen(err, "%" PRIu64 " MiB were written, and %d MiB must stay free", spool->bytes / MIB,
                      ATOMIC_FILE_SPARE_BYTES / MIB);
     usher_error_next(err, "set TMPDIR to a directory with more space, or import in parts with --prefix");
-    return import_mark_refused(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool sync_if_due(struct import_spool *spool, struct usher_error *err)

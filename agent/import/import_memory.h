@@ -7,13 +7,6 @@
 
 #include "usher/util/error.h"
 
-/* Gives an error that is set the exit code REFUSED. Returns false. */
-static inline bool import_mark_refused(struct usher_error *err)
-{
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
-}
-
 /* --- Memory budget --- */
 /* The memory that one list (keys, progress records or nodes) accounts for at the peak of a pass. The estimate for a key
  * includes its progress record, and vice versa, so each list is checked separately. Starts zeroed. */

@@ -350,7 +350,7 @@ static bool check_claim(struct import *import, const char *flags, struct import_
         usher_error_set(err, "an import with different flags is in progress; nothing was written");
         usher_error_seen(err, "etcd-usher import-v2%.1000s", import->records.flags);
         usher_error_next(err, "finish that import first, or resume it with the same flags");
-        return import_mark_refused(err);
+        return usher_error_exit(err, USHER_EXIT_REFUSED);
     }
     counts->is_taken_over = import->claim != 0 && claim_revision != import->claim;
     if (import->claim != 0 || claim_revision == 0 || import->admin->settings->is_dry_run)

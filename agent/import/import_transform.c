@@ -120,7 +120,7 @@ static bool malformed_output(struct usher_error *err)
 {
     usher_error_set(
         err, "the transformer's output is truncated or is not a sequence of key-value pairs; nothing was written");
-    return import_mark_refused(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool add_pair(struct import *import, const struct import_nodes *list, const Etcdserverpb__KeyValue *parsed,
@@ -194,15 +194,14 @@ static bool failed(const struct admin_command *admin, const struct child *child,
         return usher_error_set(err, "the import was interrupted while the transformer ran; nothing was written");
     if (deadline_is_over(admin->deadline)) {
         usher_error_set(err, "the transformer did not finish within --timeout; nothing was written");
-        err->exit = USHER_EXIT_TIMEOUT;
-        return false;
+        return usher_error_exit(err, USHER_EXIT_TIMEOUT);
     }
     usher_error_set(err, "the transformer failed; nothing was written");
     usher_error_seen(err, "%.200s %s%s", admin->settings->transformer,
                      child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
                      child->errors + from);
     usher_error_next(err, "fix the transformer, and run the same command again");
-    return import_mark_refused(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 /* The files of one run of the transformer. */
@@ -267,7 +266,7 @@ static bool check_has_output(size_t values, const struct import_tree *tree, stru
         return true;
     usher_error_set(err, "the transformer produced no key-value pairs from %zu keys; nothing was written", values);
     usher_error_next(err, "fix the transformer, and run the same command again");
-    return import_mark_refused(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 bool import_transform(struct import *import, struct import_nodes *list, struct usher_error *err)

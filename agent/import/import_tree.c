@@ -21,7 +21,7 @@ static bool read_failed(const struct plain_response *response, const json_t *rep
         usher_error_set(err, "the v2 API denies read access to its keys: %.100s", message != NULL ? message : "");
         usher_error_next(err,
                          "grant the v2 role guest read access to /*, or run `etcdctl auth disable` with the v2 API");
-        return import_mark_refused(err);
+        return usher_error_exit(err, USHER_EXIT_REFUSED);
     }
     return usher_error_set(err, "cannot read the keys from the v2 API: %.100s %.100s",
                            message != NULL ? message : bounded_text_c(&response->text), cause != NULL ? cause : "");
@@ -163,7 +163,7 @@ static bool check_names(const struct import_tree *tree, struct usher_error *err)
         usher_error_set(err, "two v2 keys map to the same v3 key: %.200s", duplicate);
     else
         return true;
-    return import_mark_refused(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool finish_keys(struct tree_reader *reader, struct usher_error *err)
@@ -192,7 +192,7 @@ static bool check_response(const struct tree_reader *reader, const struct plain_
         usher_error_seen(err, "its JSON exceeds %zu kB",
                          import_largest_node_bytes(reader->import->memory_limit_bytes) / 1000);
         usher_error_next(err, "raise the container's memory limit, or run the command on another machine");
-        return import_mark_refused(err);
+        return usher_error_exit(err, USHER_EXIT_REFUSED);
     }
     if (state == V2_STREAM_MALFORMED || response->status == 200)
         return state == V2_STREAM_COMPLETE ||

@@ -265,9 +265,7 @@ bool plan_dir_prepare(const struct settings *settings, struct usher_error *err)
             settings->plan_dir, other);
     else
         return true;
-    if (err != NULL)
-        err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 bool plan_discard(const struct settings *settings, struct usher_error *err)
@@ -359,9 +357,7 @@ static bool put_environment(json_t *root, const struct settings *settings, char 
     if (problems[0] == '\0')
         return true;
     usher_error_set(err, "--render-config cannot write etcd's config file:\n%.4000s", problems);
-    if (err != NULL)
-        err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 bool plan_check_etcd_config(const struct settings *settings, char *const environment[], struct usher_error *err)

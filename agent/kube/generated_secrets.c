@@ -26,12 +26,6 @@ struct run {
     char listed[PKI_PEM_BYTES];                             /* a value of the inventory */
 };
 
-static bool refuse(struct usher_error *err)
-{
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
-}
-
 static bool refuse_deleted(const struct run *run, const struct kube_data *secret, struct usher_error *err)
 {
     usher_error_set(
@@ -41,7 +35,7 @@ static bool refuse_deleted(const struct run *run, const struct kube_data *secret
         err,
         "restore it from a backup. If that cluster is permanently gone, delete the ConfigMap %s and run this job again",
         run->inventory.name);
-    return refuse(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool add_to_inventory(struct run *run, const struct kube_data *secret, const char *text, struct usher_error *err)
@@ -60,7 +54,7 @@ static bool refuse_untrusted(const struct run *run, struct usher_error *err)
         err,
         "put the previous CA back. To change the CA, first add the new one to ca.crt of that Secret, run this job, and "
         "restart the members");
-    return refuse(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool create_random(const struct run *run, const struct random_kind *kind, struct kube_data *secret,
@@ -107,7 +101,7 @@ static bool ensure_random(struct run *run, const struct random_kind *kind, const
     if (action == SECRET_REFUSE_INCOMPLETE) {
         usher_error_set(err, "the Secret %s has no key `%s`", secret->name, kind->key);
         usher_error_next(err, "add that key, or use another Secret");
-        return refuse(err);
+        return usher_error_exit(err, USHER_EXIT_REFUSED);
     }
     return add_to_inventory(run, secret, "in use", err);
 }
@@ -133,7 +127,7 @@ static bool refuse_ca_missing(const struct run *run, struct usher_error *err)
                     "certificates of a new CA",
                     run->leaves[run->leaves[SERVER].exists ? SERVER : PEER].name, run->ca.name);
     usher_error_next(err, "restore that Secret, or manage the certificates yourself (chart: tls.*.existingSecret)");
-    return refuse(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool create_ca(struct run *run, struct usher_error *err)
@@ -175,7 +169,7 @@ static bool check_new_cas(const struct run *run, struct usher_error *err)
                     position, run->ca.name, problem);
     usher_error_next(err, "remove it from that Secret, and create the CA as in docs/tls.md, \"Rotate the CA\". "
                           "Certificates are not renewed until then");
-    return refuse(err);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool ensure_ca(struct run *run, struct usher_error *err)
@@ -194,7 +188,7 @@ static bool ensure_ca(struct run *run, struct usher_error *err)
     if (action == SECRET_REFUSE_INCOMPLETE) {
         usher_error_set(err, "ca.crt of the Secret %s does not contain the certificate of its tls.crt", run->ca.name);
         usher_error_next(err, "add it there");
-        return refuse(err);
+        return usher_error_exit(err, USHER_EXIT_REFUSED);
     }
     return action == SECRET_REFUSE_UNTRUSTED ? refuse_untrusted(run, err) : check_new_cas(run, err);
 }

@@ -74,8 +74,7 @@ bool admin_resolve_member(struct admin_command *admin, const char *argument, str
     else
         usher_error_set(err, "%zu members match \"%.100s\": specify one by its ID or host. They are: %s", count,
                         argument, members);
-    err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 /* Resolves and checks the arguments once, as soon as there is a member list. */

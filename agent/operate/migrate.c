@@ -53,8 +53,7 @@ static bool parse_arguments(const struct settings *settings, struct migrate_fact
     for (size_t i = 0; i < settings->operand_count; i++)
         if (!parse_argument(settings->operands[i], out)) {
             usher_error_set(err, "invalid argument \"%.100s\"; %s", settings->operands[i], MIGRATE_USAGE);
-            err->exit = USHER_EXIT_USAGE;
-            return false;
+            return usher_error_exit(err, USHER_EXIT_USAGE);
         }
     return true;
 }

@@ -30,8 +30,7 @@ static bool check_objections(const struct admin_command *admin, const struct rem
         usher_error_wrap(err, "%s", members);
     else if (admin->usher.observed.record_problem.text[0] != '\0')
         message_append(&err->message, ": %s", admin->usher.observed.record_problem.text);
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 /* An unlisted ID is accepted, so that the command can be repeated, but reported, because it may be a typo. */
@@ -72,8 +71,7 @@ static bool is_confirmed(const struct admin_command *admin, const bool is_select
         return true;
     usher_error_set(err, "the removal was not confirmed; nothing was changed");
     usher_error_next(err, "run the command in a pod of the site that you want to keep");
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool check(struct admin_command *admin, struct usher_error *err)

@@ -77,8 +77,7 @@ static bool check(struct admin_command *admin, struct usher_error *err)
         run->confirmed = run->found;
     else if (strcmp(expected, "none") != 0 && !id_from_hex(expected, &run->confirmed.value)) {
         usher_error_set(err, "--expect-plan: \"%.64s\" is neither a member ID nor \"none\"", expected);
-        err->exit = USHER_EXIT_USAGE;
-        return false;
+        return usher_error_exit(err, USHER_EXIT_USAGE);
     }
     return true;
 }

@@ -35,8 +35,7 @@ static bool mark_gone(struct rescue *rescue, const char *name_or_id)
     usher_error_set(rescue->err,
                     "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use an ID from the table",
                     name_or_id);
-    rescue->err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(rescue->err, USHER_EXIT_USAGE);
 }
 
 static struct admin_decision decide(struct admin_command *admin, struct rescue *rescue)

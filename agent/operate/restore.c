@@ -323,8 +323,7 @@ static bool is_agents_user(const struct settings *settings, struct usher_error *
         return true;
     usher_error_set(err, "run this command as the user that owns %s, for example with `runuser -u etcd --`",
                     settings->data_dir);
-    err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 static enum usher_exit restore(struct restore_run *run, struct usher_error *err)

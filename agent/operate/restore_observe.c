@@ -161,8 +161,7 @@ static bool mark_gone(struct restore_run *run, const char *name_or_id, struct us
             err,
             "--gone: \"%.100s\" matches no member of this cluster, or more than one. Use a pod name, a URL or an ID",
             name_or_id);
-        err->exit = USHER_EXIT_USAGE;
-        return false;
+        return usher_error_exit(err, USHER_EXIT_USAGE);
     }
     members->of[member_list_find(&members->list, id) - members->list.members].is_gone = true;
     listed = member_list_find(&volumes->list, id);

@@ -20,8 +20,7 @@ static bool open_standard_output(struct usher_error *err)
     if (isatty(STDOUT_FILENO) == 1) {
         usher_error_set(err, "cannot write a binary snapshot to a terminal: give a file name, or redirect standard "
                              "output with `> FILE`");
-        err->exit = USHER_EXIT_USAGE;
-        return false;
+        return usher_error_exit(err, USHER_EXIT_USAGE);
     }
     /* There is nothing to clean up, and signals must be able to end a write that is blocked on a stalled reader. */
     sigemptyset(&signals);
@@ -65,8 +64,7 @@ static bool may_write_plain(const struct snapshot_target *target, const struct s
                     snapshot_target_text(target));
     usher_error_next(err, "use file:/DIR, or file:/DIR/NAME.db.gz%s. For a plain file, %s", encrypts ? ".age" : "",
                      encrypts ? "add --snapshot-recipients= with no value" : "end the name in .db");
-    err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 bool snapshot_target_open(struct snapshot_target *target, const char *path, const struct settings *settings,

@@ -18,8 +18,7 @@ static bool refuse_existing(const char *path, struct usher_error *err)
 {
     usher_error_set(err, "%s already exists", path);
     usher_error_next(err, "give --write another name, or delete that file");
-    err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 /* NFS has no RENAME_NOREPLACE, and other file systems have no hard links. */

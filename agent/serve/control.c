@@ -324,9 +324,7 @@ static bool wait_for(struct connection *connection, short events, struct usher_e
         if (deadline_is_over(connection->deadline)) {
             usher_error_set(
                 err, "timed out waiting for the sidecar; it may still carry out the request, so check the member list");
-            if (err)
-                err->exit = USHER_EXIT_TIMEOUT;
-            return false;
+            return usher_error_exit(err, USHER_EXIT_TIMEOUT);
         }
         int ready = poll(&one, 1, (int)deadline_left_ms(connection->deadline));
         if (ready > 0)

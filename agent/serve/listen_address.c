@@ -16,9 +16,7 @@ static bool bad_address(const char *text, struct usher_error *err)
         err,
         "--listen: '%.200s' is not a valid listen address; examples: \":2383\", \"127.0.0.1:2383\", \"[::1]:2383\"",
         text);
-    if (err)
-        err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 bool listen_address_parse(const char *text, struct listen_address *out_address, struct usher_error *err)

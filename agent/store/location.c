@@ -24,9 +24,7 @@ static bool refuse(const char *text, const char *cause, struct usher_error *err)
     usher_error_set(err, "\"%.200s\" is not a valid backup location", text);
     usher_error_seen(err, "%s", cause);
     usher_error_next(err, "use %s", FORMS);
-    if (err != NULL)
-        err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 /* Returns why libcurl, a server or a file system would misinterpret the path, or NULL if it is safe. */

@@ -200,9 +200,7 @@ static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at
                          other_location, location);
         usher_error_next(err, "specify the snapshot to use. For the old data, that is %s", other_location);
     }
-    if (err != NULL)
-        err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static bool choose(struct store *store, const struct name_list *list, struct store_location *out,

@@ -22,9 +22,7 @@ bool store_refuse(struct usher_error *err, const char *what, const char *next)
 {
     usher_error_set(err, "%s", what);
     usher_error_next(err, "%s", next);
-    if (err != NULL)
-        err->exit = USHER_EXIT_USAGE;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
 /* Installed kubectl plugins match "is no whole snapshot", and send the file again. */

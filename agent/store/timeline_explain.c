@@ -22,9 +22,7 @@ const char *timeline_time_text(int64_t time_ms, char out[TIMELINE_TIME_BYTES])
 static bool refuse(struct backup *backup, enum reason reason, struct usher_error *err)
 {
     backup->refusal = reason;
-    if (err != NULL)
-        err->exit = USHER_EXIT_REFUSED;
-    return false;
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
 static void add_ranges(const struct backup *backup, struct usher_error *err)

@@ -56,6 +56,13 @@ bool usher_error_next(struct usher_error *err, const char *format, ...)
     return false;
 }
 
+bool usher_error_exit(struct usher_error *err, enum usher_exit exit)
+{
+    if (err != NULL)
+        err->exit = exit;
+    return false;
+}
+
 bool usher_error_wrap(struct usher_error *err, const char *format, ...)
 {
     va_list values;

@@ -36,6 +36,8 @@ bool usher_error_message(struct usher_error *err, const struct message *message)
 /* Append to the evidence and to the next step of an error that is set. */
 bool usher_error_seen(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
 bool usher_error_next(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
+/* Changes the exit code of an error that is set. */
+bool usher_error_exit(struct usher_error *err, enum usher_exit exit);
 /* Prepends "context: " to the headline. */
 bool usher_error_wrap(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
 /* As usher_error_set, with ": strerror(number)" after it. */
