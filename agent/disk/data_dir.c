@@ -16,6 +16,7 @@
 #include "data_paths.h"
 #include "usher/core/join/trial_protocol.h"
 #include "usher/disk/wal_header.h"
+#include "usher/util/text_file.h"
 
 static bool is_directory(const char *path)
 {
@@ -71,14 +72,10 @@ bool data_dir_wal_is_mount_point(const char *data_dir, const char *wal_dir, char
 /* Returns the directory itself if it exists, or else the parent in which etcd will create it. */
 static void directory_or_parent(const char *path, char out[PATH_TEXT_BYTES])
 {
-    const char *slash = strrchr(path, '/');
-
     if (is_directory(path))
         snprintf(out, PATH_TEXT_BYTES, "%s", path);
-    else if (slash == NULL)
-        snprintf(out, PATH_TEXT_BYTES, ".");
     else
-        snprintf(out, PATH_TEXT_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
+        text_file_directory_of(path, out, PATH_TEXT_BYTES);
 }
 
 enum data_dir_state data_dir_check_location(const char *data_dir, const char *wal_dir, bool needs_mount,

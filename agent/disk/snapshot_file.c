@@ -50,21 +50,13 @@ void snapshot_file_staged_path(const char *data_dir, const char *id, char out[ST
     snprintf(out, STAGED_PATH_BYTES, "%s/" STAGED_PREFIX "%.32s.db", data_dir, id);
 }
 
-static bool is_same_file(const char *a, const char *b)
-{
-    struct stat first, second;
-
-    return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
-           first.st_ino == second.st_ino;
-}
-
 bool snapshot_file_offer(const char *data_dir, const char *id, struct usher_error *err)
 {
     char staged[STAGED_PATH_BYTES], offered[STAGED_PATH_BYTES];
 
     snapshot_file_staged_path(data_dir, id, staged);
     snprintf(offered, sizeof offered, "%s/" RESTORE_SNAPSHOT, data_dir);
-    if (is_same_file(staged, offered))
+    if (text_file_is_same(staged, offered))
         return true;
     if (!text_file_remove(offered, err))
         return false;

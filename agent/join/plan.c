@@ -230,14 +230,6 @@ bool plan_save_facts(const struct settings *settings, const struct join_facts *f
     return usher_error_wrap(err, "cannot write facts.json in %s", settings->plan_dir);
 }
 
-static bool is_same_directory(const char *a, const char *b)
-{
-    struct stat first, second;
-
-    return strcmp(a, b) == 0 || (stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
-                                 first.st_ino == second.st_ino);
-}
-
 /* True if the plan is another member's whose etcd runs: we would overwrite it, and its `leave` would remove us. */
 static bool belongs_to_other_member(const struct settings *settings, char out_data_dir[PATH_BYTES])
 {
@@ -249,7 +241,8 @@ static bool belongs_to_other_member(const struct settings *settings, char out_da
     if (at == NULL)
         return false;
     snprintf(out_data_dir, PATH_BYTES, "%.*s", (int)strcspn(at + strlen(key), "\n"), at + strlen(key));
-    return !is_same_directory(out_data_dir, settings->data_dir) && wal_etcd_holds_lock(out_data_dir) == TRI_YES;
+    return strcmp(out_data_dir, settings->data_dir) != 0 && !text_file_is_same(out_data_dir, settings->data_dir) &&
+           wal_etcd_holds_lock(out_data_dir) == TRI_YES;
 }
 
 bool plan_dir_prepare(const struct settings *settings, struct usher_error *err)

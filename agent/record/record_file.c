@@ -23,10 +23,8 @@ static void fingerprint(const char *bytes, size_t length, char out_version[64])
 static bool directory_is_readable(const char *path, struct usher_error *err)
 {
     char directory[4096];
-    const char *slash = strrchr(path, '/');
 
-    snprintf(directory, sizeof directory, "%.*s", slash == NULL || slash == path ? 1 : (int)(slash - path),
-             slash == NULL ? "." : path);
+    text_file_directory_of(path, directory, sizeof directory);
     return access(directory, R_OK | X_OK) == 0 ||
            usher_error_errno(err, errno, "cannot read the set record's directory %s (is it mounted?)", directory);
 }

@@ -10,14 +10,9 @@
 #include <unistd.h>
 
 #include "store_parts.h"
+#include "usher/util/text_file.h"
 
 enum { PIECE_BYTES = 64 * 1024, POLL_MS = 200 };
-
-static void directory_of(const char *path, char out[STORE_PATH_BYTES])
-{
-    const char *slash = strrchr(path, '/');
-    snprintf(out, STORE_PATH_BYTES, "%.*s", slash == path ? 1 : (int)(slash - path), path);
-}
 
 bool store_file_directory_error(const char *directory, int number, struct usher_error *err)
 {
@@ -36,7 +31,7 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
     char directory[STORE_PATH_BYTES];
     struct stat entry;
 
-    directory_of(path, directory);
+    text_file_directory_of(path, directory, sizeof directory);
     if (access(directory, W_OK | X_OK) != 0)
         return store_file_directory_error(directory, errno, err);
     if (lstat(path, &entry) == 0) {

@@ -66,12 +66,8 @@ bool text_file_write_all(int fd, const char *text, size_t length_bytes)
 int text_file_open_directory_of(const char *path)
 {
     char directory[4096];
-    const char *slash = strrchr(path, '/');
 
-    if (slash == NULL)
-        snprintf(directory, sizeof directory, ".");
-    else
-        snprintf(directory, sizeof directory, "%.*s", slash == path ? 1 : (int)(slash - path), path);
+    text_file_directory_of(path, directory, sizeof directory);
     return open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
@@ -144,4 +140,20 @@ uint64_t text_file_stamp(const char *path_or_null)
         return 0;
     return (uint64_t)entry.st_ino * 31 + (uint64_t)entry.st_mtim.tv_sec * 1000000007ULL +
            (uint64_t)entry.st_mtim.tv_nsec + (uint64_t)entry.st_size * 131;
+}
+
+void text_file_directory_of(const char *path, char *out, size_t out_bytes)
+{
+    const char *slash = strrchr(path, '/');
+
+    snprintf(out, out_bytes, "%.*s", slash == NULL || slash == path ? 1 : (int)(slash - path),
+             slash == NULL ? "." : path);
+}
+
+bool text_file_is_same(const char *a, const char *b)
+{
+    struct stat first, second;
+
+    return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
+           first.st_ino == second.st_ino;
 }

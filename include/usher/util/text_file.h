@@ -27,5 +27,11 @@ USHER_MUST_CHECK int text_file_open_directory_of(const char *path);
 /* Creates `path` plus a suffix of six random letters, with mode 0600. Returns its descriptor, or -1 with err set. */
 USHER_MUST_CHECK int text_file_make_temporary(const char *path, char temporary[4096], struct usher_error *err);
 
+/* Writes the part of `path` before its last slash: "/" if that is empty, "." without a slash. Unlike dirname(), it
+ * does not skip a trailing slash. Truncates like snprintf(). */
+void text_file_directory_of(const char *path, char *out, size_t out_bytes);
+/* True if both paths exist, and lead to the same file or directory. */
+bool text_file_is_same(const char *a, const char *b);
+
 /* Returns a number that changes when the file is written or replaced; 0 if there is no such file. */
 uint64_t text_file_stamp(const char *path_or_null);
