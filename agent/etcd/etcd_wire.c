@@ -1,30 +1,20 @@
 #include "usher/etcd/etcd_wire.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "usher/core/cluster/version.h"
 #include "usher/util/json_fields.h"
+#include "usher/util/typed_text.h"
 
 /* An absent field is 0. A bare JSON number is rejected, because the parser cannot represent values above 2^63. */
 static bool read_u64(const json_t *object, const char *key, uint64_t *out)
 {
     const json_t *value = json_object_get(object, key);
-    const char *text;
-    char *end = NULL;
 
-    if (value == NULL) {
-        *out = 0;
-        return true;
-    }
-    text = json_string_value(value);
-    if (text == NULL || text[0] < '0' || text[0] > '9')
-        return false;
-    errno = 0;
-    *out = strtoull(text, &end, 10);
-    return errno == 0 && *end == '\0';
+    *out = 0;
+    return value == NULL || typed_text_number(json_string_value(value), UINT64_MAX, out);
 }
 
 static bool read_text(const json_t *object, const char *key, char *out, size_t out_bytes)

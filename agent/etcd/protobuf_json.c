@@ -1,6 +1,5 @@
 #include "usher/etcd/etcd_grpc.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stddef.h>
@@ -9,6 +8,7 @@
 
 #include "usher/core/cluster/member_list.h"
 #include "usher/util/base64.h"
+#include "usher/util/typed_text.h"
 
 /* --- requests: JSON to protobuf --- */
 
@@ -67,15 +67,9 @@ static ProtobufCMessage *begin_message(struct encoder *encoder, const ProtobufCM
 
 static bool read_integer(const json_t *value, ProtobufCType type, void *out)
 {
-    const char *text = json_string_value(value);
-    char *end = NULL;
-    uint64_t number;
+    uint64_t number; /* no request has a negative number */
 
-    if (text == NULL || text[0] < '0' || text[0] > '9') /* no request has a negative number */
-        return false;
-    errno = 0;
-    number = strtoull(text, &end, 10);
-    if (errno != 0 || *end != '\0' || (type == PROTOBUF_C_TYPE_INT64 && number > INT64_MAX))
+    if (!typed_text_number(json_string_value(value), type == PROTOBUF_C_TYPE_INT64 ? INT64_MAX : UINT64_MAX, &number))
         return false;
     memcpy(out, &number, sizeof number);
     return true;

@@ -1,24 +1,21 @@
 #include "settings_history.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
 
 #include "settings_parse.h"
+#include "usher/util/typed_text.h"
 
 /* A segment is closed once per interval, so a shorter one only multiplies the objects. */
 enum { CHANGES_MIN_MS = 1000, CHANGES_MAX_MS = 60 * 60 * 1000 };
 
 static bool parse_revision(const char *text, uint64_t *out, struct usher_error *err)
 {
-    char *end = NULL;
-    unsigned long long revision;
+    uint64_t revision;
 
-    errno = 0;
-    revision = strtoull(text, &end, 10);
-    if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno != 0 || revision == 0 || revision > INT64_MAX)
+    if (!typed_text_number(text, INT64_MAX, &revision) || revision == 0)
         return usher_error_set(err, "a revision in digits only, such as 4711");
     *out = revision;
     return true;

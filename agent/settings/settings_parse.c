@@ -1,7 +1,6 @@
 /* The parsers of single values. On failure each says what is allowed; settings_problem() collects these messages. */
 #include "settings_parse.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -53,12 +52,9 @@ static void copy_trimmed(const char *text, size_t length, const char *blanks, ch
 
 bool parse_unsigned(const char *text, unsigned max, unsigned *out, struct usher_error *err)
 {
-    char *end = NULL;
-    unsigned long value;
+    uint64_t value;
 
-    errno = 0;
-    value = strtoul(text, &end, 10);
-    if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno != 0 || value > max)
+    if (!typed_text_number(text, max, &value))
         return usher_error_set(err, "an integer from 0 to %u", max);
     *out = (unsigned)value;
     return true;

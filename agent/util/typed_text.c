@@ -1,7 +1,9 @@
 #include "usher/util/typed_text.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <openssl/crypto.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -99,4 +101,19 @@ const char *typed_text_hint(const char *value)
     return isspace((unsigned char)value[0]) || (length > 0 && isspace((unsigned char)value[length - 1]))
                ? "the value has leading or trailing whitespace"
                : NULL;
+}
+
+bool typed_text_number(const char *text, uint64_t max, uint64_t *out)
+{
+    char *end = NULL;
+    uint64_t number;
+
+    if (text == NULL || text[0] < '0' || text[0] > '9') /* strtoull() would accept a sign or whitespace */
+        return false;
+    errno = 0;
+    number = strtoull(text, &end, 10);
+    if (errno != 0 || *end != '\0' || number > max)
+        return false;
+    *out = number;
+    return true;
 }

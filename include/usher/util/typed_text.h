@@ -14,5 +14,8 @@ USHER_MUST_CHECK enum text_file_state typed_text_read(const char *path, size_t m
                                                       struct usher_error *err);
 /* Parses another program's switch: true or 1; false, 0 or nothing. Ignores case and surrounding whitespace. */
 enum tri typed_text_switch(const char *text);
+/* Parses a number from 0 to `max` that consists only of decimal digits. For other text or NULL, returns false and
+ * leaves *out unchanged. */
+USHER_MUST_CHECK bool typed_text_number(const char *text, uint64_t max, uint64_t *out);
 /* Names a stray character from an editor or an environment file, without quoting the value. NULL if there is none. */
 const char *typed_text_hint(const char *value);
