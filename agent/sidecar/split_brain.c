@@ -59,14 +59,6 @@ static bool is_fixed_endpoint(const struct usher *usher, const char *address)
     return false;
 }
 
-static const struct member *member_at(const struct member_list *list, const char *address)
-{
-    for (size_t i = 0; i < list->count; i++)
-        if (url_list_contains(&list->members[i].client_urls, address))
-            return &list->members[i];
-    return NULL;
-}
-
 static bool are_fixed_endpoints_ours(const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
@@ -76,7 +68,7 @@ static bool are_fixed_endpoints_ours(const struct iteration *iteration)
 
     for (size_t i = 0; i < usher->settings->endpoint_count; i++) {
         const char *address = usher->settings->endpoints[i];
-        if (is_fixed_endpoint(usher, address) && member_at(&usher->view.list, address) == NULL)
+        if (is_fixed_endpoint(usher, address) && member_list_find_by_client_url(&usher->view.list, address) == NULL)
             queries[count++] = (struct member_query){.address = address, .source = STATUS_FROM_REQUEST};
     }
     if (count > 0)
@@ -135,7 +127,7 @@ static void renew_addresses(struct survey *survey, const struct usher *usher)
 
 static void add_unless_member(const struct usher *usher, struct poll_request *request, const char *address)
 {
-    if (member_at(&usher->view.list, address) == NULL)
+    if (member_list_find_by_client_url(&usher->view.list, address) == NULL)
         observe_add_address(request, address, false);
 }
 
@@ -223,7 +215,7 @@ static void inspect(struct memory *memory, const struct iteration *iteration, st
         .our_former = former_clusters_of(&usher->record),
         .is_fixed_endpoint = is_fixed_endpoint(usher, candidate.address),
         .ips_are_reused = usher->settings->in_kubernetes,
-        .our_entry = member_at(&usher->view.list, candidate.address),
+        .our_entry = member_list_find_by_client_url(&usher->view.list, candidate.address),
     };
 
     usher->world->agents.identify(usher->world->self, candidate.address, iteration->cluster,

@@ -34,6 +34,14 @@ const struct member *member_list_find_by_peer_url(const struct member_list *list
     return NULL;
 }
 
+const struct member *member_list_find_by_client_url(const struct member_list *list, const char *url)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (url_list_contains(&list->members[i].client_urls, url))
+            return &list->members[i];
+    return NULL;
+}
+
 const struct member *member_list_find_learner(const struct member_list *list, struct member_id except)
 {
     const struct member *found = NULL;

@@ -128,10 +128,7 @@ bool preflight_is_vacant(const struct preflight_facts *facts, const struct endpo
     if (list == NULL || endpoint->is_remembered || !was_given(facts, endpoint->address) ||
         (endpoint->state != ENDPOINT_UNREACHABLE && endpoint->state != ENDPOINT_REFUSES))
         return false;
-    for (size_t i = 0; i < list->count; i++)
-        if (url_list_contains(&list->members[i].client_urls, endpoint->address))
-            return false;
-    return true;
+    return member_list_find_by_client_url(list, endpoint->address) == NULL;
 }
 
 static bool an_endpoint_is_vacant(const struct preflight_facts *facts)

@@ -47,6 +47,9 @@ const struct member *member_list_find(const struct member_list *list, struct mem
  * on any overlap. URLs are compared as text, ignoring case and one trailing slash. */
 const struct member *member_list_find_by_peer_url(const struct member_list *list, const struct url_list *urls);
 
+/* Returns the first member that advertises this client URL, or NULL. */
+const struct member *member_list_find_by_client_url(const struct member_list *list, const char *url);
+
 /* Returns a learner other than `except` that the next joining member has to wait for, preferring one that has never
  * started. Returns NULL if there is none. */
 const struct member *member_list_find_learner(const struct member_list *list, struct member_id except);
