@@ -2,19 +2,10 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "client_parts.h"
 #include "usher/core/cluster/version.h"
 #include "usher/util/json_fields.h"
-
-static int64_t clock_ms(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 int64_t etcd_clock_off_ms(int64_t date_s, int64_t now_ms, int64_t took_ms)
 {
@@ -54,7 +45,7 @@ static void on_version_reply(void *self, struct http_batch *batch, void *tag, co
                                                                            : PORT_OTHER;
     snprintf(answer->text, sizeof answer->text, "%s", greeting != NULL ? greeting : "");
     answer->took_ms = reply->took_ms;
-    answer->clock_skew_ms = etcd_clock_off_ms(http_reply_date_s(reply), clock_ms(), reply->took_ms);
+    answer->clock_skew_ms = etcd_clock_off_ms(http_reply_date_s(reply), unix_ms(), reply->took_ms);
     json_decref(body);
 }
 

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "usher/core/sidecar/shipping_decision.h"
@@ -44,14 +43,6 @@ struct shipper {
     struct etcd_client watcher, lease_reader; /* a watch's callbacks cannot use its client */
     struct known_lease leases[KNOWN_LEASES];  /* a cache, by hash */
 };
-
-static int64_t unix_ms(void)
-{
-    struct timespec now = {0};
-
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 /* --- leases --- */
 static bool read_ttl(struct shipper *shipper, int64_t lease, int64_t *out_ttl_s, struct usher_error *err)

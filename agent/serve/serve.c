@@ -2,13 +2,14 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 #ifdef __GLIBC__
 #include <malloc.h>
 #endif
+
+#include "usher/util/wake.h"
 
 /* Several times what the deepest call (jansson, printf with doubles) needs. Only touched pages cost memory. */
 enum { STACK_BYTES = 256 * 1024, POLLS_MAX = CONTROL_POLLS_MAX + 3 };
@@ -84,18 +85,7 @@ static bool open_http(const struct serve_parts *parts, struct serve *serve, stru
 
 static bool start_thread(struct serve *serve, struct usher_error *err)
 {
-    pthread_attr_t attributes;
-    int number = pthread_attr_init(&attributes);
-    if (number != 0)
-        return usher_error_errno(err, number, "cannot initialize the HTTP server thread");
-    (void)pthread_attr_setstacksize(&attributes, STACK_BYTES);
-    /* The main loop handles signals, so the thread inherits a mask that blocks them all. */
-    sigset_t all, before;
-    sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    number = pthread_create(&serve->thread, &attributes, serve_thread, serve);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    (void)pthread_attr_destroy(&attributes);
+    int number = wake_start_thread(serve_thread, serve, STACK_BYTES, &serve->thread);
     return number == 0 || usher_error_errno(err, number, "cannot start the HTTP server thread");
 }
 

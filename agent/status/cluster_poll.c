@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -11,6 +10,7 @@
 
 #include "usher/etcd/etcd_client.h"
 #include "usher/join/survey.h"
+#include "usher/util/wake.h"
 
 enum { POLL_TIMEOUT_MS = 1500 };
 
@@ -133,24 +133,18 @@ static void *run(void *self)
     for (;;) {
         struct pollfd polls[] = {{.fd = poller->stop_fd, .events = POLLIN},
                                  {.fd = status_board_round_fd(poller->board), .events = POLLIN}};
-        uint64_t requests;
+        eventfd_t requests;
         int ready = poll(polls, 2, -1);
         if (polls[0].revents != 0)
             return NULL;
-        if (ready > 0 && read(polls[1].fd, &requests, sizeof requests) == (ssize_t)sizeof requests)
+        if (ready > 0 && eventfd_read(polls[1].fd, &requests) == 0)
             poll_members(poller);
     }
 }
 
 static bool start_thread(struct cluster_poll *poller, struct usher_error *err)
 {
-    sigset_t all, before;
-    int number;
-
-    sigfillset(&all); /* the main loop handles signals, so the thread inherits a full mask */
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    number = pthread_create(&poller->thread, NULL, run, poller);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    int number = wake_start_thread(run, poller, 0, &poller->thread);
     return number == 0 || usher_error_errno(err, number, "cannot start the thread that polls the members");
 }
 
@@ -176,11 +170,9 @@ bool cluster_poll_start(const struct settings *settings, struct status_board *bo
 
 void cluster_poll_stop(struct cluster_poll *poller)
 {
-    const uint64_t one = 1;
-
     if (poller == NULL)
         return;
-    if (write(poller->stop_fd, &one, sizeof one) == (ssize_t)sizeof one) /* cannot be full: it is written once */
+    if (eventfd_write(poller->stop_fd, 1) == 0) /* cannot be full: it is written once */
         (void)pthread_join(poller->thread, NULL);
     close(poller->stop_fd);
     free(poller);

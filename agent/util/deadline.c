@@ -2,13 +2,16 @@
 
 #include <time.h>
 
-int64_t monotonic_ms(void)
+static int64_t read_ms(clockid_t clock)
 {
     struct timespec now;
 
-    clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail for this clock on Linux */
+    clock_gettime(clock, &now); /* cannot fail for these clocks on Linux */
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
+
+int64_t monotonic_ms(void) { return read_ms(CLOCK_MONOTONIC); }
+int64_t unix_ms(void) { return read_ms(CLOCK_REALTIME); }
 
 /* Saturates: a time beyond the clock's range means never. */
 struct deadline deadline_in_ms(int64_t from_now_ms)

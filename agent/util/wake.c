@@ -120,3 +120,21 @@ bool wake_wait(struct wake *wake, struct deadline deadline)
 }
 
 int wake_fd(const struct wake *wake) { return wake->epoll_fd; }
+
+int wake_start_thread(void *(*run)(void *self), void *self, size_t stack_bytes, pthread_t *out_thread)
+{
+    pthread_attr_t attributes;
+    sigset_t all, before;
+    int number = pthread_attr_init(&attributes);
+
+    if (number != 0)
+        return number;
+    if (stack_bytes > 0)
+        (void)pthread_attr_setstacksize(&attributes, stack_bytes);
+    sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    number = pthread_create(out_thread, &attributes, run, self);
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    (void)pthread_attr_destroy(&attributes);
+    return number;
+}

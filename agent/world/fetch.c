@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include "usher/disk/password.h"
 #include "usher/store/timeline.h"
 #include "usher/util/log.h"
+#include "usher/util/wake.h"
 
 /* Retry delay: a missing snapshot or permission may appear later. */
 enum { AGAIN_MS = 15 * 1000 };
@@ -81,15 +81,10 @@ static void *run(void *self)
 
 static void begin(struct fetch *fetch)
 {
-    sigset_t all, old;
-
     fetch->err = (struct usher_error){.text = "cannot start the download thread"};
     fetch->is_good = false;
     atomic_store(&fetch->has_ended, false);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old); /* only the loop's thread handles signals */
-    fetch->has_thread = pthread_create(&fetch->thread, NULL, run, fetch) == 0;
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    fetch->has_thread = wake_start_thread(run, fetch, 0, &fetch->thread) == 0;
     fetch->again = deadline_in_ms(AGAIN_MS);
     fetch->began_ms = monotonic_ms();
 }

@@ -9,6 +9,7 @@ struct deadline {
 };
 
 int64_t monotonic_ms(void);                          /* CLOCK_MONOTONIC */
+int64_t unix_ms(void);                               /* CLOCK_REALTIME, which can jump: never for a deadline */
 struct deadline deadline_in_ms(int64_t from_now_ms); /* negative = already expired */
 struct deadline deadline_never(void);
 struct deadline deadline_earlier(struct deadline a, struct deadline b);

@@ -2,6 +2,7 @@
  * SIGTERM and SIGINT request a stop, SIGHUP (reload) only wakes the loop, and SIGPIPE is ignored. */
 #pragma once
 
+#include <pthread.h>
 #include <stdbool.h>
 
 #include "usher/util/deadline.h"
@@ -18,3 +19,7 @@ bool wake_take_poke(struct wake *wake);   /* returns and clears the flag that wa
 bool wake_wait(struct wake *wake, struct deadline deadline);
 /* Returns a descriptor for another poll set (curl_multi_poll). It is readable when an event has arrived. */
 int wake_fd(const struct wake *wake);
+
+/* Starts a joinable thread with all signals blocked, since only the main loop handles them. `stack_bytes` 0 = the
+ * default size. Returns 0, or an error number. */
+USHER_MUST_CHECK int wake_start_thread(void *(*run)(void *self), void *self, size_t stack_bytes, pthread_t *out_thread);
