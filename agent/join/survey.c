@@ -199,8 +199,10 @@ void survey_health(const struct world *world, const struct cluster_view *view, e
             member_health_judge(&survey.of[i].signs) != MEMBER_HEALTHY && member_is_started(&view->list.members[i]);
     survey_ask(&survey, world, wanted, deadline_in_ms(HEALTH_POLL_MS));
     survey_measure_traffic(&survey, world);
-    for (size_t i = 0; i < survey.count; i++)
+    for (size_t i = 0; i < survey.count; i++) {
         out->is_healthy[i] = member_health_judge(&survey.of[i].signs) == MEMBER_HEALTHY;
+        out->is_silent[i] = survey.of[i].signs.response == RESPONSE_NONE;
+    }
 }
 
 bool survey_status(const struct world *world, const char *address, struct deadline deadline, struct etcd_status *out)

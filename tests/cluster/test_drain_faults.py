@@ -1,5 +1,6 @@
 """Faults between a drain and the removal. etcd refuses a removal for 5 s after its peers reconnect, which leaves time to inject them."""
 import contextlib
+import http.client
 import signal
 import socket
 import threading
@@ -7,6 +8,7 @@ import threading
 import pytest
 from bed import call
 from bed.bed import unless_refused
+from bed.kube_api import is_open
 from bed.process import wait_until
 from test_drain import DRAINING, accepts_membership_changes, drains, names  # noqa: F401 (drains is a fixture)
 from test_leave_by_api import api, cluster  # noqa: F401 (api is a fixture)
@@ -60,6 +62,29 @@ def wait_members(bed, pods):
     wait_until(lambda: unless_refused(lambda: names(bed, pods[-1])) == [f"etcd-{i}" for i in range(len(pods))], "a quorum lists the remaining members", 20)
 
 
+def assert_accepts_writes(pod):
+    wait_until(lambda: unless_refused(lambda: call(pod.client, "/v3/kv/put", {"key": "YQ=="})), f"{pod.name} accepts a write", 10)
+
+
+@contextlib.contextmanager
+def stalled_drain(api, pods):  # noqa: F811
+    """Scales down the last pod, and takes over its stop socket to freeze its sidecar between the drain and the removal."""
+    drained = pods[-1]
+    wait_until(lambda: accepts_membership_changes(pods[0]), "the peers have been connected for 5 s")
+    path = next(drained.folder.rglob("etcd.sock"))
+    path.unlink()
+    api.replicas = len(pods) - 1
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as launcher:
+        launcher.bind(str(path))
+        launcher.settimeout(60)
+        with terminating(api, [drained]):
+            launcher.recv(1)
+            drained.sidecar.signal(signal.SIGSTOP)
+            drained.etcd.signal(signal.SIGTERM)
+            yield
+            drained.sidecar.signal(signal.SIGCONT)
+
+
 def test_five_to_three_survives_the_failure_of_a_follower(bed, api):  # noqa: F811
     """The sidecars keep running, so their streams must survive etcd's GOAWAY."""
     pods = cluster(bed, api, 5)
@@ -87,25 +112,15 @@ def test_four_to_three_survives_the_failure_of_the_leader(bed, api):  # noqa: F8
 
 
 def test_a_further_scale_down_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
-    """The test takes over the stop socket, to stall the sidecar until its etcd is gone. If two others had left by then, one of two voters would remain."""
+    """If two others had left by the time that the drained etcd exits, one of two voters would remain."""
     pods = cluster(bed, api, 4)
-    wait_until(lambda: accepts_membership_changes(pods[0]), "the peers have been connected for 5 s")
-    path = next(pods[3].folder.rglob("etcd.sock"))
-    path.unlink()
-    api.replicas = 3
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as launcher:
-        launcher.bind(str(path))
-        launcher.settimeout(60)
-        with terminating(api, pods[3:]):
-            launcher.recv(1)
-            pods[3].sidecar.signal(signal.SIGSTOP)
-            pods[3].etcd.signal(signal.SIGTERM)
-            api.replicas = 1
-            with terminating(api, pods[1:3]):
-                wait_logged(pods[1], "2 of 3 voters are healthy")
-                pods[3].etcd.kill()
-                pods[3].sidecar.signal(signal.SIGCONT)
-                wait_members(bed, pods[:1])
+    with stalled_drain(api, pods):
+        api.replicas = 1
+        with terminating(api, pods[1:3]):
+            wait_logged(pods[1], "2 of 3 voters are healthy")
+            pods[3].etcd.kill()
+            pods[3].sidecar.signal(signal.SIGCONT)
+            wait_members(bed, pods[:1])
 
 
 def test_leave_first_drains_although_the_sidecar_gets_sigterm_at_once(bed, api):  # noqa: F811
@@ -126,3 +141,28 @@ def test_a_scale_up_during_the_drain_keeps_the_member(bed, api):  # noqa: F811
         api.replicas = 4
     api.start_pod(pods[3]).wait_ready()
     assert pods[3].member_id == member_id
+
+
+def test_a_restart_does_not_rely_on_an_etcd_that_waits_for_a_watch(bed, api):  # noqa: F811
+    """A client's watch keeps a stopping etcd voting, as the stream of a drain does."""
+    pods = cluster(bed, api, 3)
+    with contextlib.closing(http.client.HTTPConnection(pods[0].ip, 2379, timeout=30)) as watch:
+        watch.request("POST", "/v3/watch", '{"create_request":{"key":"AA=="}}')
+        watch.getresponse().readline()
+        with contextlib.ExitStack() as second:
+            with terminating(api, pods[:1]):
+                wait_until(lambda: not is_open(pods[0].ip), "the client port is closed")
+                second.enter_context(terminating(api, pods[1:2]))
+            assert_accepts_writes(pods[2])
+            api.start_pod(pods[0])
+
+
+def test_a_restart_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
+    """With ordinals.start, the lowest ordinal is scaled down. In a restart, it would wait for the higher ones."""
+    pods = cluster(bed, api, 4)
+    pods = pods[1:] + pods[:1]
+    api.start = 1
+    with contextlib.ExitStack() as eviction, stalled_drain(api, pods):
+        eviction.enter_context(terminating(api, pods[1:2]))
+        pods[3].etcd.wait(30)
+        assert_accepts_writes(pods[0])

@@ -133,6 +133,8 @@ static void terminates(struct fixture *b, size_t at)
 static void higher_terminates(struct fixture *b) { terminates(b, 2), b->facts.others_end_for_ms = 60000; }
 static void lower_terminates(struct fixture *b) { terminates(b, 0), b->facts.others_end_for_ms = RESTART_MOMENT_MS; }
 static void lower_terminates_just_now(struct fixture *b) { lower_terminates(b), b->facts.others_end_for_ms--; }
+static void lower_is_silent(struct fixture *b) { b->facts.health.is_silent[0] = true; }
+static void lower_is_stopping(struct fixture *b) { lower_terminates(b), lower_is_silent(b); }
 static void higher_of_five_terminates(struct fixture *b) { higher_terminates(b), add(b), add(b); }
 
 static void in_order(struct fixture *b) { b->set.is_ordered = true; }
@@ -311,6 +313,9 @@ static const struct row {
     {"a lower ordinal also terminates, and waits for us", lower_terminates, RESTART_GO, REASON_UNKNOWN, 0},
     {"a lower ordinal terminates, and may have been released", lower_terminates_just_now, RESTART_HOLD,
      REASON_RESTART_TURN, 0},
+    {"a lower ordinal terminates and votes, but has closed its client port", lower_is_stopping, RESTART_HOLD,
+     REASON_RESTART_TURN, 0},
+    {"a member is unreachable, but its pod is not terminating", lower_is_silent, RESTART_GO, REASON_UNKNOWN, 0},
     {"OrderedReady: a lower ordinal also terminates, and is recreated first", lower_terminates_in_order, RESTART_HOLD,
      REASON_RESTART_TURN, 0},
     {"OrderedReady: a higher one waits for us", higher_terminates_in_order, RESTART_GO, REASON_UNKNOWN, 0},

@@ -41,7 +41,8 @@ static bool goes_first(const struct restart_facts *facts, const struct other_pod
 }
 
 /* A member that goes first counts as down until it is back. Any other terminating member may have been released before
- * it saw our termination. After RESTART_MOMENT_MS it is either down, or waiting for us. */
+ * it saw our termination. After RESTART_MOMENT_MS it either waits for us, or has closed its client port. Its etcd
+ * then keeps voting while it waits for open streams, and so passes for healthy until it exits. */
 static bool counts_as_down(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
@@ -50,7 +51,7 @@ static bool counts_as_down(const struct restart_facts *facts, size_t index)
         return false;
     return !facts->health.is_healthy[index] ||
            ((pod->is_terminating || pod->is_unread) &&
-            (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS));
+            (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS || facts->health.is_silent[index]));
 }
 
 /* This is all that a pod can see of the deletion of its namespace: Kubernetes 1.33 and later delete the pods first, and

@@ -16,6 +16,7 @@ size_t quorum_size(size_t voters); /* voters / 2 + 1; for 0 voters that is 1, wh
 /* Which members are healthy, by index in the view's list. Zeroed = none is known to be. */
 struct quorum_health {
     bool is_healthy[MEMBERS_MAX];
+    bool is_silent[MEMBERS_MAX]; /* it did not respond to us. The leader's traffic can still make it healthy */
 };
 
 /* Counts the healthy voters other than `except` (0 = count all). */
