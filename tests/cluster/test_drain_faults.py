@@ -166,3 +166,15 @@ def test_a_restart_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
         eviction.enter_context(terminating(api, pods[1:2]))
         pods[3].etcd.wait(30)
         assert_accepts_writes(pods[0])
+
+
+def test_an_ordered_restart_waits_for_the_removal_of_a_drained_member(bed, api):  # noqa: F811
+    """OrderedReady recreates no higher ordinal while a pod terminates, but the removal does not need that pod."""
+    pods = cluster(bed, api, 4)
+    api.policy = "OrderedReady"
+    with contextlib.ExitStack() as eviction, stalled_drain(api, pods):
+        pods[3].etcd.wait(30)
+        eviction.enter_context(terminating(api, pods[1:2]))
+        wait_until(lambda: not pods[1].etcd.is_running or "restart-quorum" in pods[1].sidecar.tail(), "the restart is decided")
+        assert_accepts_writes(pods[0])
+    wait_members(bed, pods[:3])

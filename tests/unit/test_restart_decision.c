@@ -174,6 +174,7 @@ static void remote_is_down_and_we_are_orphaned(struct fixture *b)
 }
 static void higher_is_gone_in_order(struct fixture *b) { gone(b, 2, 0), in_order(b); }
 static void higher_stops_in_order(struct fixture *b) { higher_terminates_in_order(b), down(b, 2); }
+static void fourth_is_scaled_down_in_order(struct fixture *b) { add(b), terminates(b, 3), down(b, 3), in_order(b); }
 static void lower_is_gone_in_order(struct fixture *b) { gone(b, 0, 0), in_order(b); }
 static void higher_is_there_in_order(struct fixture *b)
 {
@@ -330,6 +331,8 @@ static const struct row {
      0},
     {"OrderedReady: a higher ordinal has stopped, and is terminating", higher_stops_in_order, RESTART_GO,
      REASON_UNKNOWN, 0},
+    {"OrderedReady: a scaled-down voter has stopped, and will be removed", fourth_is_scaled_down_in_order, RESTART_HOLD,
+     REASON_RESTART_QUORUM, 0},
     {"OrderedReady: a lower ordinal is recreated next", lower_is_gone_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"OrderedReady: a higher ordinal exists, but is down", higher_is_there_in_order, RESTART_HOLD,
      REASON_RESTART_QUORUM, 0},

@@ -71,14 +71,23 @@ static bool all_our_pods_terminate(const struct restart_facts *facts)
     return leave->cluster.record != NULL;
 }
 
-/* True if this voter can come back while our pod still exists. A long absence alone does not rule that out. */
+static bool is_scaled_down(const struct restart_facts *facts, size_t index)
+{
+    const struct member_owners owners = cluster_member_owners(&facts->leave->cluster);
+
+    return member_owner_is_scaled_down(&owners, &members_of(facts)->members[index], NULL);
+}
+
+/* True if this voter can come back while our pod still exists. A long absence alone does not rule that out. The removal
+ * of a scaled-down voter helps as much, and OrderedReady does not delay it. */
 static bool can_return(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
 
     if (facts->health.is_healthy[index] || (pod->answer != API_NOT_FOUND && !pod->is_terminating))
         return true;
-    if (pod->set_order == 0 && is_ordered(facts) && pod->ordinal > facts->leave->ordinal)
+    if (pod->set_order == 0 && is_ordered(facts) && pod->ordinal > facts->leave->ordinal &&
+        !is_scaled_down(facts, index))
         return false;
     return pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS ||
            (!facts->is_orphaned && !all_our_pods_terminate(facts));
@@ -87,12 +96,8 @@ static bool can_return(const struct restart_facts *facts, size_t index)
 /* A learner that is down may be starting, or receiving a snapshot. */
 static bool will_be_promoted(const struct restart_facts *facts, size_t index)
 {
-    const struct leave_facts *leave = facts->leave;
-    const struct member *member = &members_of(facts)->members[index];
-    const struct member_owners owners = cluster_member_owners(&leave->cluster);
-
-    return member->is_learner && !is_ours(facts, index) && can_return(facts, index) &&
-           !member_owner_is_scaled_down(&owners, member, NULL);
+    return members_of(facts)->members[index].is_learner && !is_ours(facts, index) && can_return(facts, index) &&
+           !is_scaled_down(facts, index);
 }
 
 static size_t count_coming_learners(const struct restart_facts *facts)

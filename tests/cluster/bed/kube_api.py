@@ -24,7 +24,7 @@ class KubeApi:
     def __init__(self, bed, name="etcd", replicas=0, start=0, ip=None):
         self.bed, self.name, self.replicas, self.start = bed, name, replicas, start
         self.is_gone, self.mood, self.grace_s, self.volume = False, lambda path: None, GRACE_S, {"persistentVolumeClaim": {"claimName": "data"}}
-        self.namespace_is_terminating = False
+        self.namespace_is_terminating, self.policy = False, "Parallel"
         self.ending, self.missing, self.asked, self.events = {}, set(), [], []
         self.ip, self.folder = ip or bed.address(200), bed.folder / "service-account"
         self._make_account()
@@ -84,7 +84,8 @@ class KubeApi:
         kind, name = path.split("/")[-2:]
         if kind == "statefulsets" and name == self.name and not self.is_gone:
             return 200, {"kind": "StatefulSet", "apiVersion": "apps/v1", "metadata": {"name": name, "uid": "set-uid"},
-                         "spec": {"replicas": self.replicas, "ordinals": {"start": self.start}}, "status": {"replicas": self._created()}}
+                         "spec": {"replicas": self.replicas, "ordinals": {"start": self.start}, "podManagementPolicy": self.policy},
+                         "status": {"replicas": self._created()}}
         pod = next((pod for pod in self.bed.pods if kind == "pods" and pod.name == name and pod.uid and name not in self.missing), None)
         if pod is None:
             return 404, {"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "NotFound", "message": f'{kind} "{name}" not found',
