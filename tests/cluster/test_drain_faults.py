@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import signal
 import socket
+import subprocess
 import threading
 
 import pytest
@@ -178,3 +179,13 @@ def test_an_ordered_restart_waits_for_the_removal_of_a_drained_member(bed, api):
         wait_until(lambda: not pods[1].etcd.is_running or "restart-quorum" in pods[1].sidecar.tail(), "the restart is decided")
         assert_accepts_writes(pods[0])
     wait_members(bed, pods[:3])
+
+
+def test_the_leave_command_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
+    """The command does not read the StatefulSet. If both members left, the drained one would be one of two voters."""
+    pods = cluster(bed, api, 4)
+    with stalled_drain(api, pods):
+        for pod in (pods[2], pods[1]):
+            subprocess.run([pod.usher, "leave", "--leave-timeout=2s"], env=pod.env(), timeout=30)
+        pods[3].etcd.wait(30)
+        assert_accepts_writes(pods[0])

@@ -223,11 +223,30 @@ static void a_stopping_member_does_not_count_towards_the_quorum(void **state)
     assert_int_equal(after, LEAVE_WAIT);
 }
 
+static void a_stopping_member_does_not_count_for_an_admin_command(void **state)
+{
+    struct fixture *f = fixture_new();
+    enum leave_action before, after;
+
+    (void)state;
+    set_voters(f, 3);
+    we_are(f, 1);
+    f->set = (struct stateful_set_facts){0};
+    f->leave.asked = LEAVE_ASKED_ADMIN;
+    before = leave_decide(&f->leave).action;
+    f->view.endpoints[2] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE};
+    after = leave_decide(&f->leave).action;
+    free(f);
+    assert_int_equal(before, LEAVE_REMOVE);
+    assert_int_equal(after, LEAVE_WAIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_gets_its_step),
                                        cmocka_unit_test(etcd_is_drained_only_if_the_remaining_members_are_a_quorum),
                                        cmocka_unit_test(a_stopping_member_does_not_count_towards_the_quorum),
+                                       cmocka_unit_test(a_stopping_member_does_not_count_for_an_admin_command),
                                        cmocka_unit_test(only_a_follower_in_a_terminating_pod_is_killed),
                                        cmocka_unit_test(the_timeout_starts_at_an_election_timeout_and_doubles)};
     return cmocka_run_group_tests_name("removal_steps", tests, NULL, NULL);

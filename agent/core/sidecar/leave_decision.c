@@ -207,7 +207,7 @@ struct quorum_health leave_lasting_health(const struct cluster_facts *cluster)
     for (size_t i = 0; i < cluster->view->list.count; i++) {
         const struct member *member = &cluster->view->list.members[i];
         if (member_signs_in_view(cluster->view, member->id).response != RESPONSE_SERVES &&
-            member_owner_is_scaled_down(&owners, member, NULL))
+            member_owner_is_our_set(&owners, member))
             health.is_healthy[i] = false;
     }
     return health;
