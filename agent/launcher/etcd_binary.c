@@ -185,6 +185,14 @@ static bool has_tool(const char *program, const char *name)
     return false;
 }
 
+static bool has_one_client_listener(char **argv)
+{
+    const char *urls = etcd_setting_value(argv, "listen-client-urls", "ETCD_LISTEN_CLIENT_URLS");
+    const char *http_urls = etcd_setting_value(argv, "listen-client-http-urls", "ETCD_LISTEN_CLIENT_HTTP_URLS");
+
+    return (urls == NULL || strchr(urls, ',') == NULL) && (http_urls == NULL || http_urls[0] == '\0');
+}
+
 void report_etcd_limits(char **argv)
 {
     const char *program = program_of(argv), *quota = etcd_quota(argv);
@@ -196,7 +204,8 @@ void report_etcd_limits(char **argv)
         (void)write_in_plan_directory(ETCD_TOOL_FILE, has_tool(program, "etcdutl")   ? "etcdutl"
                                                       : has_tool(program, "etcdctl") ? "etcdctl"
                                                                                      : "none");
-    if (!is_etcd(argv[0]) || etcd_config_file(argv) != NULL) /* a script or a config file may set another quota */
+    if (!is_etcd(argv[0]) || etcd_config_file(argv) != NULL) /* a script or a config file may set other values */
         return;
     (void)write_in_plan_directory(ETCD_QUOTA_FILE, quota != NULL ? quota : "0");
+    (void)write_in_plan_directory(ETCD_LISTENERS_FILE, has_one_client_listener(argv) ? "1" : "several");
 }

@@ -75,8 +75,8 @@ bool version_query_timed_out(const char *program);
 /* True if the restore tool of this etcd version supports --bump-revision. */
 bool can_bump_revision(const char *program);
 
-/* Saves etcd's quota, its election timeout and the image's restore tool in the plan directory, as far as `argv` shows
- * them. Best effort. */
+/* Saves etcd's quota, election timeout and number of client listeners, and the image's restore tool, in the plan
+ * directory, as far as `argv` shows them. Best effort. */
 void report_etcd_limits(char **argv);
 
 /* Binds ETCD_STOP_SOCKET and ETCD_KILL_SOCKET, which etcd inherits. Best effort: without them, etcd is stopped by its

@@ -150,6 +150,7 @@ static void fill_facts(struct leaving *leaving, const struct iteration *iteratio
                                       member_id_equals(usher->state_file.left.member, iteration->id);
     facts->election_timeout_ms = observe_election_timeout_ms(usher);
     facts->has_lost_quorum = iteration_without_quorum_ms(iteration) >= election_over_ms(facts->election_timeout_ms);
+    facts->has_one_client_listener = observe_has_one_client_listener(usher);
     facts->has_other_sites = usher->has_seen_other_site;
     facts->was_last_voter = iteration->is_last_voter;
     for (size_t i = 0; i < usher->state_file.voter_count && usher->record.state == RECORD_CLUSTER; i++)

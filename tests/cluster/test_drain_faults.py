@@ -189,3 +189,19 @@ def test_the_leave_command_does_not_rely_on_a_drained_member(bed, api):  # noqa:
             subprocess.run([pod.usher, "leave", "--leave-timeout=2s"], env=pod.env(), timeout=30)
         pods[3].etcd.wait(30)
         assert_accepts_writes(pods[0])
+
+
+def test_an_etcd_with_two_client_listeners_is_not_drained(bed, api):  # noqa: F811
+    """etcd closes them in random order. It may serve the other agents until it exits, so a further scale-down would rely on it."""
+    pods = bed.set(4, leave="proven")
+    local = f"http://{bed.address(150)}:2379"
+    pods[3].flags["local-endpoint"] = local
+    pods[3].etcd_flags = [f"--listen-client-urls={local},http://{pods[3].client}"]
+    api.replicas = 4
+    for pod in pods:
+        api.start_pod(pod).wait_ready()
+    bed.settle(pods)
+    api.replicas = 3
+    api.end(pods[3])
+    wait_members(bed, pods[:3])
+    assert DRAINING not in (pods[3].folder / "sidecar.log").read_text()

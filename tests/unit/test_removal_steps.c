@@ -58,6 +58,7 @@ static struct fixture *fixture_new(void)
         .asked = LEAVE_ASKED_HOOK,
         .proof = PROOF_WILL_NOT_RETURN,
         .pod_is_deleted = TRI_YES,
+        .has_one_client_listener = true,
         .client_port_accepts = TRI_YES};
     set_voters(f, VOTERS);
     return f;
@@ -150,6 +151,7 @@ static void one_is_unrecorded(struct fixture *f) { f->record.slots[1].id.value =
 static void one_has_another_set(struct fixture *f) { snprintf(f->record.slots[1].name, NAME_BYTES, "other-1"); }
 static void other_is_stopping(struct fixture *f) { f->view.endpoints[3].state = ENDPOINT_UNREACHABLE; }
 static void learner_is_down(struct fixture *f) { other_is_stopping(f), f->view.list.members[3].is_learner = true; }
+static void two_listeners(struct fixture *f) { f->leave.has_one_client_listener = false; }
 static void seven_to_three(struct fixture *f) { set_voters(f, 7); }
 static void loses_its_volume(struct fixture *f) { f->set.replicas = 5; }
 static void scaled_to_zero(struct fixture *f) { f->set.replicas = 0; }
@@ -179,6 +181,7 @@ static void etcd_is_drained_only_if_the_remaining_members_are_a_quorum(void **st
         {"it is not in the record", one_is_unrecorded, false},
         {"it belongs to another set", one_has_another_set, false},
         {"another scaled-down member is stopping", other_is_stopping, false},
+        {"two client listeners", two_listeners, false},
         {"seven to three", seven_to_three, false},
         {"a learner is down", learner_is_down, true},
         {"an ephemeral volume", loses_its_volume, false},

@@ -101,6 +101,9 @@ bool removal_drains_etcd(const struct leave_facts *facts)
     if (!removal_kills_etcd(facts) || facts->is_deadline_over || !cluster_has_member_list(cluster) ||
         !is_first_of_scale_down(facts) || !awaits_streams(cluster))
         return false;
+    /* etcd closes its listeners one after the other. On an open one, it would hide the drain from the other agents. */
+    if (!facts->has_one_client_listener)
+        return false;
     for (size_t i = 0; i < cluster->view->list.count; i++) {
         const struct member *member = &cluster->view->list.members[i];
         if (member->is_learner)

@@ -50,6 +50,8 @@ void observe_take_list(struct usher *usher, const struct member_list *list);
 void observe_etcd_version(struct usher *usher);
 /* Returns the local etcd's --election-timeout, as its launcher has seen it; 0 = unknown, or etcd's default. */
 int64_t observe_election_timeout_ms(const struct usher *usher);
+/* True if its launcher has seen that it listens for clients on a single URL; false if that is unknown. */
+bool observe_has_one_client_listener(const struct usher *usher);
 /* Fills facts.log, if the local etcd version could fail on an old WAL. */
 void observe_log(struct usher *usher);
 /* Fills facts.has_v2_keys, if the local etcd version would fail on v2 keys. */

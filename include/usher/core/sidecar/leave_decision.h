@@ -38,6 +38,7 @@ struct leave_facts {
     bool api_may_respond;         /* PROOF_UNKNOWN is due to an API failure, so a retry may succeed */
     enum tri pod_is_deleted;      /* the API shows our deletionTimestamp */
     enum tri client_port_accepts; /* our etcd's */
+    bool has_one_client_listener; /* of our etcd; false if unknown */
     bool is_deadline_over;
     int64_t ordinal;                             /* our pod's */
     unsigned leader_moves_tried, removals_tried; /* for this request */
