@@ -229,19 +229,22 @@ static void a_stopping_member_does_not_count_towards_the_quorum(void **state)
 static void a_stopping_member_does_not_count_for_an_admin_command(void **state)
 {
     struct fixture *f = fixture_new();
-    enum leave_action before, after;
+    struct endpoint_view *other = &f->view.endpoints[2];
+    enum leave_action if_filtered, if_closed;
 
     (void)state;
     set_voters(f, 3);
     we_are(f, 1);
     f->set = (struct stateful_set_facts){0};
     f->leave.asked = LEAVE_ASKED_ADMIN;
-    before = leave_decide(&f->leave).action;
-    f->view.endpoints[2] = (struct endpoint_view){.state = ENDPOINT_UNREACHABLE};
-    after = leave_decide(&f->leave).action;
+    f->view.list.members[2].client_urls = (struct url_list){.count = 1, .url = {"http://c:2379"}};
+    *other = (struct endpoint_view){.address = "http://c:2379", .state = ENDPOINT_UNREACHABLE, .reach = REACH_TIMEOUT};
+    if_filtered = leave_decide(&f->leave).action;
+    other->reach = REACH_REFUSED;
+    if_closed = leave_decide(&f->leave).action;
     free(f);
-    assert_int_equal(before, LEAVE_REMOVE);
-    assert_int_equal(after, LEAVE_WAIT);
+    assert_int_equal(if_filtered, LEAVE_REMOVE);
+    assert_int_equal(if_closed, LEAVE_WAIT);
 }
 
 int main(void)
