@@ -34,17 +34,19 @@ static void report_step(struct leaving *leaving, const struct iteration *iterati
 
 /* A request that reaches a member after its removal fails. On SIGTERM, etcd finishes its requests and tells its clients
  * to reconnect. Our stream keeps it voting meanwhile, in case another member fails before the removal. */
-static void drain_etcd(const struct iteration *iteration)
+static void drain_etcd(const struct iteration *iteration, const struct leave_facts *leave)
 {
     const struct world *world = iteration->usher->world;
     const struct settings *settings = iteration->usher->settings;
-    struct deadline deadline = deadline_in_ms(DRAIN_MS);
+    /* The decision to drain holds for as long as its member list is recent. */
+    struct deadline deadline = deadline_in_ms(LEAVE_LIST_FRESH_MS - leave->list_age_ms);
 
     if (!etcd_stop_is_possible(settings->plan_dir))
         return;
     if (!world->etcd.hold_stream(world->self, settings->local_endpoint, deadline) ||
         !etcd_stop_request(settings->plan_dir)) {
         world->etcd.release_stream(world->self);
+        log_warn("cannot drain etcd: it did not accept a stream or the signal; requests in progress may fail");
         return;
     }
     log_info("draining etcd: it sends its clients to the other members, and votes until it is removed");
@@ -79,7 +81,7 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
         return;
     }
     if (removal_drains_etcd(leave))
-        drain_etcd(iteration);
+        drain_etcd(iteration, leave);
     leaving_call_remove(leaving, iteration, address, iteration->id, &answer);
     if (answer.outcome == CALL_OK || answer.outcome == CALL_UNKNOWN)
         iteration_change_state(iteration, MEMBER_STATE_REMOVAL_ASKED);
