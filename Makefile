@@ -224,7 +224,7 @@ plugin: ## regenerate plugin/kubectl-usher from plugin/src
 	$(Q)plugin/assemble >$(PLUGIN).new && chmod 0755 $(PLUGIN).new && mv $(PLUGIN).new $(PLUGIN)
 
 reference: all $(BUILD)/sample-metrics ## regenerate docs/reference/ and docs/reasons.md from the program
-	$(Q)$(PYTHON) manual/reference $(BUILD)
+	$(Q)$(PYTHON) packaging/help/reference $(BUILD)
 
 install: all ## install programs, units, man pages and completions under $(DESTDIR)$(PREFIX)
 	$(call say,TO,$(DESTDIR)$(PREFIX))
@@ -234,11 +234,11 @@ install: all ## install programs, units, man pages and completions under $(DESTD
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/etcd-usher manifests/systemd/etcd.env
 	$(Q)install -D -m 0644 manifests/systemd/sysusers.conf $(DESTDIR)$(PREFIX)/lib/sysusers.d/etcd-usher.conf
 	$(Q)for program in $(MANUALS); do \
-		$(DATED) $(PYTHON) manual/page $$program >$(BUILD)/page.1 && \
+		$(DATED) $(PYTHON) packaging/help/page $$program >$(BUILD)/page.1 && \
 		install -D -m 0644 $(BUILD)/page.1 $(DESTDIR)$(SHARE)/man/man1/$${program##*/}.1 || exit 1; done
 	$(Q)for name in $(COMPLETERS); do ln -sf kubectl-usher.1 $(DESTDIR)$(SHARE)/man/man1/$$name.1 || exit 1; done
-	$(Q)install -D -m 0644 manual/etcd-usher.bash $(DESTDIR)$(SHARE)/bash-completion/completions/etcd-usher
-	$(Q)install -D -m 0644 -t $(DESTDIR)$(ZSH) manual/_etcd-usher
+	$(Q)install -D -m 0644 packaging/help/etcd-usher.bash $(DESTDIR)$(SHARE)/bash-completion/completions/etcd-usher
+	$(Q)install -D -m 0644 -t $(DESTDIR)$(ZSH) packaging/help/_etcd-usher
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/doc/etcd-usher LICENSE docs/*.md
 	$(Q)install -D -m 0644 -t $(DESTDIR)$(SHARE)/doc/etcd-usher/reference docs/reference/*.md
 

@@ -26,7 +26,7 @@ def completed(*words):
     """What bash offers for the last word; it takes --flag=word apart itself."""
     parts = [part for word in words for part in re.split("(=)", word) if part or not word]
     current, before = ("" if parts[-1] == "=" else parts[-1]), parts[-2]
-    script = 'compopt() { :; }; . manual/etcd-usher.bash; COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _etcd_usher "$0" "$1" "$2"; echo "${COMPREPLY[*]}"'
+    script = 'compopt() { :; }; . packaging/help/etcd-usher.bash; COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _etcd_usher "$0" "$1" "$2"; echo "${COMPREPLY[*]}"'
     quoted = " ".join(f"'{part}'" for part in parts)
     return set(output_of("bash", "-uc", f"COMP_WORDS=({quoted}); {script}", ETCD_USHER, current, before, cwd=ROOT).split())
 
@@ -46,7 +46,7 @@ def test_completion_offers_what_the_program_takes():
 
 
 def test_the_man_page_has_every_flag():
-    page = output_of(ROOT / "manual/page", ETCD_USHER).replace("\\-", "-")
+    page = output_of(ROOT / "packaging/help/page", ETCD_USHER).replace("\\-", "-")
     for command in ("init", "sidecar", "status", "preflight", "retire", "shrink", "snapshot", "receive"):
         assert not [flag for flag in flags_of(command) if f".TP\n\\fB{flag}" not in page]
     assert ".SH DEFRAG\n" in page and "\\fBshrink\\fR\nalias of defrag" in page

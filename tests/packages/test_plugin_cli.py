@@ -117,7 +117,7 @@ def test_every_command_has_help_completion_and_a_man_page(user):
     commands = re.findall(r"^  ([a-z]+)  ", user.run("--help")[1], re.M)
     assert set(commands) == set(re.findall(r"^([a-z]+)_flag\(\)", user.plugin.read_text(), re.M)) - {"site", "target", "store"}
     assert user.completes("''") == [*commands, ":4"]
-    page = subprocess.run([ROOT / "manual/page", user.plugin], capture_output=True, text=True, check=True).stdout
+    page = subprocess.run([ROOT / "packaging/help/page", user.plugin], capture_output=True, text=True, check=True).stdout
     for command in commands:
         code, text, _ = user.run(f"{command} --help")
         flags = set(re.findall(r"^  (?:-[a-z], )?(--[a-z-]+)", text, re.M))

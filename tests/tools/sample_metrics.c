@@ -1,4 +1,4 @@
-/* Prints /metrics for a state in which every metric has a sample, so that manual/reference sees all labels. */
+/* Prints /metrics for a state in which every metric has a sample, so that packaging/help/reference sees all labels. */
 #include <stdio.h>
 
 #include "usher/serve/status_formats.h"
