@@ -98,9 +98,17 @@ TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCE
 .DELETE_ON_ERROR:
 .SECONDARY:
 
+##@ Build
+# Lists each target that has a `## text` comment under the last `##@ Group` line of its file. A group can be continued
+# further down, or in an included file.
 help: ## list the targets
-	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' Makefile | awk -F'|' '{ printf "  make %-14s %s\n", $$1, $$2 }'
-	@echo '  V=1 shows the commands; FLAVOUR=debug|static|asan|ubsan|tsan|coverage; WERROR=1; CC=clang-19'
+	@awk 'FNR == 1 { group = "Other" } \
+		/^##@ / { group = substr($$0, 5) } \
+		/^[A-Za-z0-9_.-]+:.*## / { \
+			if (!(group in rows)) order[++count] = group; \
+			rows[group] = rows[group] sprintf("  make %-22s %s\n", substr($$0, 1, index($$0, ":") - 1), substr($$0, index($$0, "## ") + 3)) } \
+		END { for (i = 1; i <= count; i++) printf "%s\n%s\n", order[i], rows[order[i]] }' $(filter-out %.d,$(MAKEFILE_LIST))
+	@echo 'V=1 shows the commands; FLAVOUR=debug|static|asan|ubsan|tsan|coverage; WERROR=1; CC=clang-19'
 
 all: $(PROGRAMS) ## build both programs into build/release
 	@:
@@ -220,12 +228,14 @@ INSTALLED := $(notdir $(MANUALS)) $(COMPLETERS)
 DATED = SOURCE_DATE_EPOCH=$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 placed = sed 's|/usr/local/bin/|$(PREFIX)/bin/|' manifests/systemd/$(1) | install -D -m 0644 /dev/stdin $(DESTDIR)$(2)/$(1)
 
+##@ Generated files
 plugin: ## regenerate plugin/kubectl-usher from plugin/src
 	$(Q)plugin/assemble >$(PLUGIN).new && chmod 0755 $(PLUGIN).new && mv $(PLUGIN).new $(PLUGIN)
 
 reference: all $(BUILD)/sample-metrics ## regenerate docs/reference/ and docs/reasons.md from the program
 	$(Q)$(PYTHON) packaging/help/reference $(BUILD)
 
+##@ Install and package
 install: all ## install programs, units, man pages and completions under $(DESTDIR)$(PREFIX)
 	$(call say,TO,$(DESTDIR)$(PREFIX))
 	$(Q)install -D -m 0755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS) $(PLUGIN)
@@ -262,6 +272,7 @@ packages: all ## reproducibly build the Debian package, its SBOM, both charts (.
 	@cd $(PACKED) && sha256sum -- * >SHA256SUMS && cat SHA256SUMS
 
 # --- dependencies and tools ---
+##@ Dependencies and tools
 deps: ## install the Debian packages needed to build and test
 	@tests/tools/deps build demo test lint
 
@@ -274,14 +285,17 @@ s3-server: ## build SeaweedFS from its Go module for the S3 tests, once (cached;
 lab-tools: ## build Kubernetes from its Go modules for test-kube, once (cached; minutes)
 	@tests/tools/build-lab
 
+##@ Install and package
 image: ## build the container image and print its size (needs a container engine); PLATFORM=linux/amd64 cross-builds it
 	@tests/tools/deps image
 	@packaging/image
 
 # --- tests ---
+##@ Generated files
 picture: all ## regenerate the picture and the table in README.md from a real migration (needs Chromium)
 	@$(PYTHON) tests/demo/picture.py $(BUILD)
 
+##@ Try and test
 demo: ## run an end-to-end demo on real etcd (under a minute)
 	@tests/tools/deps build demo
 	@$(MAKE) all
@@ -301,6 +315,7 @@ test-programs: $(UNIT_TESTS) $(WIRE_TESTS) $(if $(MODEL_SOURCES),$(BUILD)/model)
 unit-programs: $(UNIT_TESTS)
 	@:
 
+##@ Suites without a cluster
 unit: $(UNIT_TESTS) ## unit tests
 	@tests/run-cmocka unit $^
 
@@ -329,6 +344,7 @@ fuzz-run: $(BUILD)/fuzz
 launcher-test: all ## launcher tests
 	@$(PYTEST) tests/launcher
 
+##@ Suites on real clusters
 cluster: all ## a sample of the scenarios on real etcd processes
 	@tests/cluster/run sample
 
@@ -356,6 +372,7 @@ bench: ## compare speed and memory with alternative tools
 	@$(MAKE) all
 	@$(PYTHON) tests/bench/run.py $(BENCH)
 
+##@ Lint and analysis
 lint: ## compilers with -Werror, static analyzers, purity of core, layering, hardening, spelling
 	@tests/tools/deps build test lint
 	-@$(MAKE) -j2 all
@@ -394,6 +411,7 @@ print-test-flags:
 print-test-programs:
 	@printf '%s\n' $(UNIT_TESTS) $(WIRE_TESTS)
 
+##@ Build
 clean: ## remove build/
 	rm -rf build
 
