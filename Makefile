@@ -122,7 +122,8 @@ COMMIT ?= $(shell git rev-parse --short=7 HEAD 2>/dev/null)
 $(BUILD)/commit: FORCE
 	$(call remember,$(COMMIT))
 $(BUILD)/agent/main.o: $(BUILD)/commit
-$(BUILD)/agent/main.o: private ALL_CPPFLAGS += -DUSHER_COMMIT='"$(filter-out unknown,$(COMMIT))"'
+COMMIT_FLAG = -DUSHER_COMMIT='"$(filter-out unknown,$(COMMIT))"'
+$(BUILD)/agent/main.o: private ALL_CPPFLAGS += $(COMMIT_FLAG)
 $(BUILD)/objects: FORCE
 	$(call remember,$(OBJECTS))
 
@@ -209,6 +210,17 @@ LAUNCHER_LDFLAGS := -static -s -Wl,--gc-sections,--build-id=none -Wl,-z,relro,-z
 $(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) include/usher/core/join/trial_protocol.h include/usher/serve/control_protocol.h include/usher/core/cluster/version.h include/usher/core/cluster/etcd_releases.h include/usher/core/cluster/etcd_flags.h include/usher/core/cluster/duration.h include/usher/core/net/url.h $(BUILD)/flags
 	$(call say,LD,'$@ (static)')
 	$(Q)$(LAUNCHER_CC) $(LAUNCHER_CFLAGS) $(LAUNCHER_SOURCES) $(LAUNCHER_LDFLAGS) -o $@
+
+# The generated header is a prerequisite, because the tools cannot parse the file that includes it otherwise. The
+# sources that the launcher shares with the agent get the agent's flags.
+quoted = '$(subst ','\'',$(1))'
+compile_commands.json: $(GENERATED)/etcd_calls.pb-c.h FORCE ## write the compilation database for clangd and clang-tidy
+	$(call say,GEN,$@)
+	$(Q)$(PYTHON) tests/tools/compile_commands.py \
+		agent/main.c $(call quoted,$(CC) $(ALL_CPPFLAGS) $(COMMIT_FLAG) $(ALL_CFLAGS)) \
+		'$(SOURCES)' $(call quoted,$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS)) \
+		'$(LAUNCHER_SOURCES)' $(call quoted,$(LAUNCHER_CC) $(LAUNCHER_CFLAGS)) \
+		'$(sort $(wildcard tests/*/*.c))' $(call quoted,$(CC) $(ALL_CPPFLAGS) -I{dir} $(ALL_CFLAGS) $(TEST_FLAGS)) >$@
 
 # --- installation ---
 # etcd.service and the sample /etc/etcd.env are installed in share/etcd-usher. In the unit directory, etcd.service would

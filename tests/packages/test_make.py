@@ -1,6 +1,8 @@
 """The Makefile's targets for contributors."""
+import json
 import os
 import re
+import shlex
 import subprocess
 
 import pytest
@@ -42,3 +44,17 @@ def test_help_reads_included_files(make, tmp_path):
     groups = groups_of(text)
     assert (groups["Other"], groups["Extra things"], groups["Build"][-1]) == (["stray"], ["ship-it"], "more")
     assert " text: with a colon | and a bar\n" in text
+
+
+def test_the_compilation_database_has_every_source_with_the_flags_of_the_build(make, tmp_path):
+    variables = ("COMMIT=c0ffee0", "CPPFLAGS=-DNOTE='\"two words\"'")
+    make("compile_commands.json", *variables)
+    entries = {entry["file"]: entry["arguments"] for entry in json.loads((tmp_path / "compile_commands.json").read_text())}
+    assert set(entries) == {str(path.relative_to(ROOT)) for name in ("agent", "tests") for path in (ROOT / name).rglob("*.c")}
+    assert (tmp_path / "build/generated/etcd_calls.pb-c.h").exists()
+
+    commands = make("-n", "V=1", "all", "test-programs", *variables).splitlines()
+    for source in ("agent/main.c", "agent/core/net/url.c", "agent/launcher/util.c", "tests/unit/test_version.c", "tests/stubs/stub_world.c"):
+        built = shlex.split(next(command for command in commands if f" {source} " in command))
+        flags = [word for word in built if word.startswith(("-D", "-U", "-I", "-std", "-W")) and not word.startswith("-Wl,")]
+        assert [word for word in entries[source] if word.startswith(("-D", "-U", "-I", "-std", "-W"))] == flags, source
