@@ -94,7 +94,7 @@ TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCE
 
 .PHONY: help all plugin reference install uninstall deb packages deps tools s3-server image demo test check lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
 	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench clean test-programs unit-programs c-tests print-flags \
-	print-test-flags print-test-programs FORCE
+	print-test-flags print-test-programs can-build FORCE
 .DELETE_ON_ERROR:
 .SECONDARY:
 
@@ -116,7 +116,10 @@ all: $(PROGRAMS) ## build both programs into build/release
 # remember TEXT: rewrites the target only if TEXT has changed, so that new flags trigger a rebuild, and a deleted source
 # is dropped from the archive.
 remember = @mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(1))' | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(1))' > $@
-$(BUILD)/flags: FORCE
+# Runs before any compiler does. On a system that cannot build, it prints the cause instead of a compiler error.
+can-build:
+	@tests/tools/deps --unless-debian build
+$(BUILD)/flags: FORCE | can-build
 	$(call remember,$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) | $(ALL_LDFLAGS) | $(LAUNCHER_CC) $(LAUNCHER_CFLAGS))
 COMMIT ?= $(shell git rev-parse --short=7 HEAD 2>/dev/null)
 $(BUILD)/commit: FORCE
@@ -141,7 +144,7 @@ $(BUILD)/agent/%.o: agent/%.c $(BUILD)/flags $(STATIC:=/packages)
 	$(call say,CC,$<)
 	$(Q)$(call compile,$(ALL_CPPFLAGS) $(ALL_CFLAGS))
 
-$(GENERATED)/%.pb-c.c $(GENERATED)/%.pb-c.h: agent/etcd/%.proto
+$(GENERATED)/%.pb-c.c $(GENERATED)/%.pb-c.h: agent/etcd/%.proto | can-build
 	@mkdir -p $(@D)
 	$(call say,GEN,$<)
 	$(Q)protoc-c --proto_path=$(<D) --c_out=$(GENERATED) $<
@@ -285,16 +288,19 @@ packages: all ## reproducibly build the Debian package, its SBOM, both charts (.
 
 # --- dependencies and tools ---
 ##@ Dependencies and tools
-deps: ## install the Debian packages needed to build and test
+deps: ## install the Debian packages needed to build and test; on other distributions, name what is missing
 	@tests/tools/deps build demo test lint
 
 tools: ## build etcd 3.5, 3.6 and 3.7 from their Go modules, once (cached)
+	@tests/tools/deps go
 	@for version in 3.5 3.6 3.7; do tests/tools/build-etcd $$version || exit 1; done
 
 s3-server: ## build SeaweedFS from its Go module for the S3 tests, once (cached; many minutes)
+	@tests/tools/deps go
 	@tests/tools/build-s3-server
 
 lab-tools: ## build Kubernetes from its Go modules for test-kube, once (cached; minutes)
+	@tests/tools/deps go
 	@tests/tools/build-lab
 
 ##@ Install and package
