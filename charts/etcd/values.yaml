@@ -40,7 +40,7 @@ usher:
   image:
     # Registry to prepend to the repository, for mirrors
     registry: ""
-    # Image of the agent. The default name is not published: run `make image`, push it to your registry, and set this value
+    # Image of the agent. A released chart defaults to its own image. In a checkout, the project does not own the default name: run `make image`, push it to your registry, and set this value
     repository: ghcr.io/etcd-usher/etcd-usher
     # Version of etcd-usher. Give each build its own tag: an upgrade with the same tag keeps the old agent
     tag: 0.2.0

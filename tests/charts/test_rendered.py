@@ -564,6 +564,15 @@ def test_notes_say_what_is_special(notes, values, expected):
 
 
 @pytest.mark.parametrize("values, warns", [
+    ("replicaCount=3", True),
+    (f"usher.image.digest=sha256:{'0' * 64}", True),
+    ("usher.image.registry=mirror.example.com", True),
+    ("usher.image.repository=registry.example.com/etcd-usher", False)])
+def test_notes_warn_about_the_image_name_that_the_project_does_not_own(notes, values, warns):
+    assert ("does not own that name" in notes("--set", values)) == warns
+
+
+@pytest.mark.parametrize("values, warns", [
     ("service.type=LoadBalancer", True),
     ("service.perPod.enabled=true", True),
     ("service.perPod.enabled=true,service.perPod.type=NodePort", True),
