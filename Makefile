@@ -433,4 +433,5 @@ print-test-programs:
 clean: ## remove build/
 	rm -rf build
 
+-include packaging/release.mk # optional, because the Dockerfile copies only this file
 -include $(OBJECTS:.o=.d) $(BUILD)/agent/main.d $(TEST_OBJECTS:.o=.d)

@@ -1,0 +1,29 @@
+# Publishing a release: see docs/releasing.md. In a GitHub workflow, the defaults name the repository and the tag that run it.
+export RELEASE_REPOSITORY ?= $(GITHUB_REPOSITORY)
+export RELEASE_TAG ?= $(GITHUB_REF_NAME)
+export RELEASE_REGISTRY ?= ghcr.io
+export RELEASE_IMAGES ?= build/images
+
+.PHONY: release-check release-login release-publish release-github test-release
+
+##@ Release
+release-check: ## check that RELEASE_TAG matches the version, and names this unmodified commit
+	@packaging/release check
+
+release-login: ## log in to the registry as GITHUB_ACTOR, with GH_TOKEN
+	@packaging/release login
+
+release-publish: release-check ## push and sign the images and charts, and write the release's files into build/dist
+	@tests/tools/deps build package
+	@$(MAKE) all
+	@COMMIT=$(COMMIT) packaging/release publish
+
+release-github: release-check ## publish the files in build/dist as a GitHub release
+	@packaging/release github
+
+# The tools are built first, because the tests cut off access to the Go module proxy.
+release_tests = tests/tools/deps build test package arm64 && tests/tools/build-helm >/dev/null && \
+	for tool in actionlint cosign crane; do tests/tools/build-release-tool $$tool >/dev/null || exit 1; done && $(PYTEST)
+
+test-release: all ## after release-images: publish to a registry on loopback, check the result, and lint the workflows
+	@$(release_tests) --ignore tests/release/test_install.py tests/release
