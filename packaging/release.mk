@@ -4,11 +4,14 @@ export RELEASE_TAG ?= $(GITHUB_REF_NAME)
 export RELEASE_REGISTRY ?= ghcr.io
 export RELEASE_IMAGES ?= build/images
 
-.PHONY: release-check release-login release-publish release-github test-release
+.PHONY: release-check release-images release-login release-publish release-github test-release
 
 ##@ Release
 release-check: ## check that RELEASE_TAG matches the version, and names this unmodified commit
 	@packaging/release check
+
+release-images: ## build the amd64 and arm64 images into build/images (needs Docker)
+	@for architecture in amd64 arm64; do packaging/release-image $$architecture $(RELEASE_IMAGES)/$$architecture.tar || exit 1; done
 
 release-login: ## log in to the registry as GITHUB_ACTOR, with GH_TOKEN
 	@packaging/release login
