@@ -4,7 +4,7 @@ export RELEASE_TAG ?= $(GITHUB_REF_NAME)
 export RELEASE_REGISTRY ?= ghcr.io
 export RELEASE_IMAGES ?= build/images
 
-.PHONY: release-check release-images release-login release-publish release-github test-release
+.PHONY: release-check release-images release-login release-publish release-github test-release test-release-kube
 
 ##@ Release
 release-check: ## check that RELEASE_TAG matches the version, and names this unmodified commit
@@ -30,3 +30,7 @@ release_tests = tests/tools/deps build test package arm64 && tests/tools/build-h
 
 test-release: all ## after release-images: publish to a registry on loopback, check the result, and lint the workflows
 	@$(release_tests) --ignore tests/release/test_install.py tests/release
+
+test-release-kube: all ## after release-images: publish to a registry on loopback, and install from it on real Kubernetes
+	@tests/tools/deps kube
+	@$(release_tests) tests/release/test_install.py
