@@ -39,8 +39,6 @@ static struct probe *add_probe(struct poll_state *poll, const char *address, boo
     return &poll->probes[view->endpoint_count++];
 }
 
-static bool needs_resolving(const char *text) { return strncmp(text, "dns:", 4) == 0 || strncmp(text, "srv:", 4) == 0; }
-
 static void add_resolved(struct poll_state *poll, const struct resolved *resolved, const struct http_tls *tls,
                          bool is_remembered)
 {
@@ -79,13 +77,13 @@ static void add_endpoints(struct poll_state *poll)
     struct resolve_job *jobs[ENDPOINTS_MAX] = {NULL};
 
     for (size_t i = 0; i < request->address_count; i++)
-        if (needs_resolving(request->addresses[i].text))
+        if (url_needs_lookup(request->addresses[i].text))
             jobs[i] = resolve_start(request->addresses[i].text,
                                     etcd_client_tls(poll->client, request->addresses[i].text)->ca_file[0] != '\0');
     for (size_t i = 0; i < request->address_count; i++) {
         const char *text = request->addresses[i].text;
         struct probe *probe;
-        if (needs_resolving(text)) {
+        if (url_needs_lookup(text)) {
             finish_lookup(poll, text, request->addresses[i].is_remembered, jobs[i], by);
             continue;
         }

@@ -146,7 +146,7 @@ static bool host_and_port_to_url(const char *text, bool uses_tls, char out[URL_B
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:[]";
 
-    return text[strspn(text, allowed)] == '\0' && strncmp(text, "dns:", 4) != 0 && strncmp(text, "srv:", 4) != 0 &&
+    return text[strspn(text, allowed)] == '\0' && !url_needs_lookup(text) &&
            snprintf(out, URL_BYTES, "http%s://%s", uses_tls ? "s" : "", text) < URL_BYTES && url_is_valid(out);
 }
 

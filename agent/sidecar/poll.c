@@ -1,5 +1,6 @@
 /* The poll at the start of each iteration: the local etcd, and the other members when needed. */
 #include "usher/core/cluster/known_bad.h"
+#include "usher/core/cluster/member_health.h"
 #include "usher/core/cluster/record_restore.h"
 #include "usher/disk/data_health.h"
 #include "usher/join/observe.h"
@@ -7,6 +8,9 @@
 #include "usher/util/log.h"
 
 enum { POLL_MS = 2000, REMOTE_MEMBER_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
+enum {
+    WITHOUT_LOOKUPS_MS = 2000
+}; /* a closed port may also mean a wrong client URL, which only a lookup gets around */
 enum { LOGIN_AWAITED_MS = 40 * 1000 }; /* longer than the timeout of one login and the pause before it */
 
 /* A learner's etcd does not serve the member list, and --endpoints may name no running member. The set record's client
@@ -307,6 +311,44 @@ static bool is_local_enough(const struct sidecar *sidecar)
            (set_record_is_restoring(&sidecar->usher.record) && last->plan != PLAN_START);
 }
 
+/* Our member has left, and the caller knows. The pod only waits for its containers to stop. */
+static bool is_finished(const struct sidecar *sidecar)
+{
+    const struct member_state *state = &sidecar->iteration.state;
+
+    return state->has_left && state->pod_is_terminating && sidecar->usher.counters.leaves_done > 0;
+}
+
+static bool has_reached_all_members(const struct iteration *iteration)
+{
+    const struct cluster_view *view = &iteration->usher->view;
+
+    for (size_t i = 0; i < view->list.count; i++) {
+        const struct member *member = &view->list.members[i];
+        if (member_signs_in_view(view, member->id).response != RESPONSE_SERVES && !member_port_is_closed(view, member))
+            return false;
+    }
+    return iteration_has_member_list(iteration);
+}
+
+/* dns: and srv: endpoints lead to the members whose client URLs are polled anyway, and so double the TLS handshakes for
+ * which a terminating pod waits. Returns true if a poll without them was enough. */
+static bool poll_without_lookups(struct sidecar *sidecar, const struct poll_request *all)
+{
+    const struct iteration *iteration = &sidecar->iteration;
+    struct poll_request request = *all;
+
+    if (iteration->asked == LEAVE_NOT_ASKED || !iteration_has_member_list(iteration) ||
+        iteration_now_ms(iteration) - iteration->leaving_since_ms >= WITHOUT_LOOKUPS_MS)
+        return false;
+    request.address_count = 0;
+    for (size_t i = 0; i < all->address_count; i++)
+        if (!url_needs_lookup(all->addresses[i].text))
+            request.addresses[request.address_count++] = all->addresses[i];
+    return request.address_count < all->address_count &&
+           observe_poll(&sidecar->usher, &request, deadline_in_ms(POLL_MS), NULL) && has_reached_all_members(iteration);
+}
+
 void sidecar_poll(struct sidecar *sidecar)
 {
     struct usher *usher = &sidecar->usher;
@@ -327,11 +369,12 @@ void sidecar_poll(struct sidecar *sidecar)
     if (is_leave_pending || sidecar->poll.waits_for_all)
         /* The removal and the leadership need another member, which may be in another region. */
         request.others_grace_ms = REMOTE_MEMBER_MS;
-    if (is_leave_pending || sidecar->poll.waits_for_all || any_task_polls_all(sidecar) || !local_is_enough) {
+    if (!is_finished(sidecar) &&
+        (is_leave_pending || sidecar->poll.waits_for_all || any_task_polls_all(sidecar) || !local_is_enough)) {
         read_record_once(sidecar);
         observe_add_known_addresses(usher, &request);
     }
-    if (!observe_poll(usher, &request, deadline_in_ms(POLL_MS), NULL))
+    if (!poll_without_lookups(sidecar, &request) && !observe_poll(usher, &request, deadline_in_ms(POLL_MS), NULL))
         return;
     update_own_etcd(sidecar);
     read_identity(sidecar);

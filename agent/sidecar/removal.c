@@ -61,8 +61,10 @@ static void drain_etcd(const struct iteration *iteration, const struct leave_fac
  * connections sends its clients to the other members at once, and nothing will read its data again. */
 static void kill_removed_etcd(const struct iteration *iteration, const struct leave_facts *leave)
 {
-    if (removal_kills_etcd(leave) && etcd_kill_request(iteration->usher->settings->plan_dir))
-        log_info("killed the removed etcd, so that its clients reconnect to the other members");
+    if (!removal_kills_etcd(leave) || !etcd_kill_request(iteration->usher->settings->plan_dir))
+        return;
+    log_info("killed the removed etcd, so that its clients reconnect to the other members");
+    iteration_again_in(iteration, 1);
 }
 
 /* Sends the removal through another member while our etcd runs: with two voters, there is no quorum once it stops. */

@@ -237,6 +237,50 @@ static void removals_are_expected_during_and_after_a_leave(void **state)
     assert_true(last_request.expects_removals);
 }
 
+static void a_leave_uses_lookups_only_if_it_needs_them(void **state)
+{
+    static const struct {
+        enum endpoint_state state;
+        enum reach reach;
+        int64_t leaving_for_ms;
+        size_t addresses; /* of the last poll */
+    } rows[] = {{ENDPOINT_SERVING, REACH_ACCEPTS, 0, 2},
+                {ENDPOINT_UNREACHABLE, REACH_REFUSED, 0, 2},
+                {ENDPOINT_UNREACHABLE, REACH_REFUSED, 2000, 3},
+                {ENDPOINT_UNREACHABLE, REACH_TIMEOUT, 0, 3},
+                {ENDPOINT_UNREACHABLE, REACH_NO_NAME, 0, 3}};
+    struct endpoint_view *other = &fake.view.endpoints[2];
+
+    (void)state;
+    snprintf(fake.settings.endpoints[fake.settings.endpoint_count++], URL_BYTES, "dns:etcd:2379");
+    fake.view.list.members[2].client_urls = (struct url_list){.count = 1, .url = {"http://c:2379"}};
+    snprintf(other->address, sizeof other->address, "http://c:2379");
+    sidecar_poll(&sidecar);
+    sidecar.iteration.asked = LEAVE_ASKED_HOOK;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        other->state = rows[i].state;
+        other->reach = rows[i].reach;
+        sidecar.iteration.leaving_since_ms = iteration_now_ms(&sidecar.iteration) - rows[i].leaving_for_ms;
+        sidecar_poll(&sidecar);
+        assert_int_equal(last_request.address_count, rows[i].addresses);
+    }
+}
+
+static void a_terminating_pod_stops_polling_the_others_once_its_leave_is_answered(void **state)
+{
+    (void)state;
+    sidecar.iteration.asked = LEAVE_ASKED_SIGNAL;
+    sidecar.iteration.state.has_left = sidecar.iteration.state.pod_is_terminating = true;
+    sidecar_poll(&sidecar);
+    assert_int_equal(last_request.address_count, 2);
+    sidecar.usher.counters.leaves_done = 1;
+    sidecar_poll(&sidecar);
+    assert_int_equal(last_request.address_count, 1);
+    sidecar.iteration.state.pod_is_terminating = false;
+    sidecar_poll(&sidecar);
+    assert_int_equal(last_request.address_count, 2);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -244,6 +288,8 @@ int main(void)
         TEST(each_state_of_the_local_etcd_is_mapped),
         TEST(the_local_endpoint_must_report_our_ids),
         TEST(other_members_are_polled_only_when_needed),
+        TEST(a_leave_uses_lookups_only_if_it_needs_them),
+        TEST(a_terminating_pod_stops_polling_the_others_once_its_leave_is_answered),
         TEST(removals_are_expected_during_and_after_a_leave),
         TEST(the_member_list_determines_our_membership),
         TEST(our_identity_comes_from_the_wal_or_the_state_file),

@@ -46,6 +46,15 @@ struct member_signs member_signs_in_view(const struct cluster_view *view, struct
                                  .is_behind = cluster_view_is_ahead_of(view, endpoint->raft_index)};
 }
 
+bool member_port_is_closed(const struct cluster_view *view, const struct member *member)
+{
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (view->endpoints[i].reach == REACH_REFUSED &&
+            url_list_contains(&member->client_urls, view->endpoints[i].address))
+            return true;
+    return false;
+}
+
 /* The connection gauge can leak, so the received bytes must also grow twice: once may be the last traffic of an etcd
  * that has just exited. */
 bool traffic_sample_add(struct traffic_sample *sample, const struct peer_metrics *reading)

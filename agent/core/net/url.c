@@ -96,6 +96,11 @@ uint16_t url_port(const char *url)
     return port > 0 ? (uint16_t)port : 0;
 }
 
+bool url_needs_lookup(const char *endpoint)
+{
+    return strncmp(endpoint, "dns:", 4) == 0 || strncmp(endpoint, "srv:", 4) == 0;
+}
+
 bool url_is_https(const char *url) { return strncmp(url, "https://", strlen("https://")) == 0; }
 
 /* etcd treats http://a:2380 and http://A:2380/ as one; its URLs have no path. */

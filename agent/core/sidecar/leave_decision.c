@@ -199,15 +199,6 @@ static struct leave_decision without_list(const struct leave_facts *facts)
     return wait_or_stay(facts, REASON_LEAVE_NO_QUORUM);
 }
 
-static bool has_closed_client_port(const struct cluster_view *view, const struct member *member)
-{
-    for (size_t i = 0; i < view->endpoint_count; i++)
-        if (view->endpoints[i].reach == REACH_REFUSED &&
-            url_list_contains(&member->client_urls, view->endpoints[i].address))
-            return true;
-    return false;
-}
-
 struct quorum_health leave_lasting_health(const struct cluster_facts *cluster)
 {
     const struct member_owners owners = cluster_member_owners(cluster);
@@ -217,7 +208,7 @@ struct quorum_health leave_lasting_health(const struct cluster_facts *cluster)
         const struct member *member = &cluster->view->list.members[i];
         if (member_signs_in_view(cluster->view, member->id).response != RESPONSE_SERVES &&
             (member_owner_is_scaled_down(&owners, member, NULL) ||
-             (member_owner_is_our_set(&owners, member) && has_closed_client_port(cluster->view, member))))
+             (member_owner_is_our_set(&owners, member) && member_port_is_closed(cluster->view, member))))
             health.is_healthy[i] = false;
     }
     return health;

@@ -42,6 +42,9 @@ enum member_response member_response_of(const struct endpoint_view *endpoint);
 /* Returns what the poll alone shows of a member of the view's cluster; nothing without a linearizable member list. */
 struct member_signs member_signs_in_view(const struct cluster_view *view, struct member_id id);
 
+/* True if one of the member's client URLs has refused the poll's connection, as after SIGTERM. */
+bool member_port_is_closed(const struct cluster_view *view, const struct member *member);
+
 /* Repeated reads of the leader's metrics about one member. Begin with a zeroed one that is open. */
 struct traffic_sample {
     bool is_open; /* another read may change the result */
