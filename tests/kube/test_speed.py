@@ -1,8 +1,9 @@
-"""Times a scale-down and the deletion of the leader's pod, and counts failed writes, beside plain etcd in the same run (docs/scaling.md, Speed).
+"""Times a scale-down and the deletion of the leader's pod, and counts failed writes, beside plain etcd in the same run (docs/performance.md).
 
 USHER_SPEED_ROUNDS=50 tests/run-pytest -s -m slow tests/kube/test_speed.py -k go_client
 
 The times are printed and not asserted, because they depend on the machine. USHER_SPEED_VALUES overrides chart values: `key=value,key=value`.
+USHER_SPEED_LOGS=1 prints what the stopping pods logged.
 """
 import collections
 import concurrent.futures
@@ -37,6 +38,20 @@ def go_client(release, pod):
         assert process.stdout.readline() == "connected\n"
         yield summary
         summary.update(json.loads(process.communicate(timeout=30)[0]))
+
+
+@contextlib.contextmanager
+def logs_of(release, pods):
+    """Yields a list that has their containers' new log lines after the block. The files are opened first, because the kubelet deletes them."""
+    folders = [release.lab.nodes[1].folder / f"log/pods/{release.namespace}_{pod}_{release.uid(pod)}" for pod in pods]
+    lines = []
+    with contextlib.ExitStack() as stack:
+        files = {path: stack.enter_context(open(path, errors="replace")) for folder in folders for path in folder.glob("*/*.log")}
+        assert len(files) >= len(pods), folders
+        for file in files.values():
+            file.seek(0, os.SEEK_END)
+        yield lines
+        lines += sorted(f"{line.rstrip()} [{path.parents[1].name.split('_')[1]} {path.parent.name}]" for path, file in files.items() for line in file)
 
 
 class Clock:
@@ -109,30 +124,43 @@ def report(results):
     for (scenario, name), rounds in sorted(results.items()):
         errors = collections.Counter(error[:100] for _, summary in rounds for error in summary["errors"])
         print(f"\n{scenario}, {name}: {len(rounds)} rounds, {sum(bool(summary['errors']) for _, summary in rounds)} with a failed write; "
-              f"{errors.total()} of {sum(summary['writes'] for _, summary in rounds)} writes failed: {dict(errors)}")
+              f"{errors.total()} of {sum(summary['writes'] for _, summary in rounds)} writes failed: {dict(errors)}; "
+              f"{sum(summary['panicked'] for _, summary in rounds)} rounds with a panic of etcd")
         for step in rounds[0][0]:
             seconds = [steps[step] for steps, _ in rounds]
             print(f"  {step:26} median {statistics.median(seconds):5.2f} s, from {min(seconds):5.2f} to {max(seconds):5.2f}")
 
 
-def measure(releases, client):
+def run_scenario(release, scenario, pods, client):
+    with logs_of(release, pods) as lines, client(release, pods[-1]) as summary:
+        began = time.time()
+        steps = scenario(release)
+    if os.environ.get("USHER_SPEED_LOGS") == "1":
+        print(f"began at {time.strftime('%T', time.gmtime(began))}{f'{began % 1:.3f}'[1:]}", *lines, sep="\n")
+    return steps, {**summary, "panicked": any(" panic: " in line for line in lines)}
+
+
+def measure(releases, client, prepare=lambda release: None):
     """The releases grow together, and are timed one after the other. `client(release, pod)` writes while that pod's member stops."""
     results = collections.defaultdict(list)
     try:
         for number in range(ROUNDS):
             with concurrent.futures.ThreadPoolExecutor() as pool:
                 list(pool.map(grow, releases.values()))
-            time.sleep(SETTLE_S)
-            for scenario, pod in ((scale_down, "etcd-4"), (delete_leader, "etcd-0")):
+                prepared = pool.map(prepare, releases.values())
+                time.sleep(SETTLE_S)
+                list(prepared)
+            for scenario, pods in ((scale_down, SURPLUS), (delete_leader, ["etcd-0"])):
                 for name, release in releases.items():
-                    with client(release, pod) as summary:
-                        steps = scenario(release)
+                    steps, summary = run_scenario(release, scenario, pods, client)
                     results[scenario.__name__, name].append((steps, summary))
                     print(number + 1, scenario.__name__, name, {step: round(seconds, 2) for step, seconds in steps.items()}, summary, flush=True)
     finally:
         report(results)
     agent = releases["etcd-usher"]
     agent.check(3)
+    summaries = [summary for (_, name), rounds in results.items() if name == "etcd-usher" for _, summary in rounds]
+    assert not [summary for summary in summaries if summary["errors"] or summary["panicked"]]
     assert not [event for reason in ("FailedPreStopHook", "FailedPostStartHook", "FailedKillPod") for event in agent.events(reason)]
 
 
@@ -149,7 +177,6 @@ def test_with_the_go_client(releases):
 
 
 def test_with_kube_apiserver(lab, releases):
-    """It has a connection for each resource, and keeps them from round to round. So few of them lead to the members that are removed."""
     api_client.load_image(lab)
-    servers = {release: api_client.ApiServer(release) for release in releases.values()}
-    measure(releases, lambda release, _: servers[release].writing())
+    servers = {}
+    measure(releases, lambda release, _: servers[release].writing(), lambda release: servers.update({release: api_client.ApiServer(release)}))
