@@ -31,23 +31,28 @@ def cpu_percent(pid, seconds):
     return (cpu_ns(pid) - before) / 1e9 / (time.perf_counter() - began) * 100
 
 
+def cost_alone(pid, seconds):
+    time.sleep(3)
+    return cpu_percent(pid, seconds), *memory_mib(pid)
+
+
 def idle(table, pods, seconds, bare):
-    """One sidecar alone, so that no other shares its pages; beside it, in the same minute, a program that only loads the libraries."""
+    """One sidecar, and then a program that only loads the libraries and sends as many requests. Each runs alone, so that nothing shares its pages."""
     for pod in pods[1:]:
         pod.sidecar.stop()
-    pid = pods[0].sidecar.popen.pid
-    empty = subprocess.Popen([bare, "wait"], stdin=subprocess.DEVNULL)
-    time.sleep(3)
-    share = cpu_percent(pid, seconds)
-    _, empty_dirty, _ = memory_mib(empty.pid)  # its other pages are shared with the sidecar and cannot be compared
-    empty.kill()
-    empty.wait()
-    pss, dirty, resident = memory_mib(pid)
-    table.add("e", "sidecar at idle, PSS", [pss], value=pss, goal=8, unit="MiB")
+    share, pss, dirty, resident = cost_alone(pods[0].sidecar.popen.pid, seconds)
+    pods[0].sidecar.stop()
+    empty = subprocess.Popen([bare, "poll", *(f"http://{pods[0].client}/v3/{path}" for path in ("maintenance/status", "cluster/member/list"))])
+    try:
+        empty_share, empty_pss, empty_dirty, _ = cost_alone(empty.pid, seconds)
+    finally:
+        empty.kill()
+        empty.wait()
+    table.add("e", "sidecar at idle, PSS; against a bare program", [pss], [empty_pss], value=pss, goal=8, unit="MiB")
     table.add("e", "sidecar at idle, RSS (PSS depends on who shares the libraries)", [resident], unit="MiB")
     table.add("e", "sidecar at idle, Private_Dirty; against a bare program", [dirty], [empty_dirty], dirty, 2.5, unit="MiB")
-    table.add("e", "sidecar at idle, CPU of one core", [share], value=share, goal=0.05, unit="%")
-    for pod in pods[1:]:
+    table.add("e", "sidecar at idle, CPU of one core; against a bare program", [share], [empty_share], value=share, goal=0.05, unit="%")
+    for pod in pods:
         pod.start_sidecar()
         pod.wait_ready()
 
