@@ -22,6 +22,9 @@ class PlainEtcd(Release):
                 "envFrom": [{"configMapRef": {"name": self.name}}],
                 "volumeMounts": [{"name": "data", "mountPath": "/data"}, {"name": "tls", "mountPath": "/tls"}]}
 
+    def pod_spec(self):
+        return {"enableServiceLinks": False, "containers": [self.container_spec()], "volumes": [{"name": "tls", "secret": {"secretName": "server"}}]}
+
     def apply(self, kind, name, version="v1", **fields):
         self.kubectl("apply", "-f", "-", input=json.dumps({"apiVersion": version, "kind": kind, "metadata": {"name": name}, **fields}))
 
@@ -36,11 +39,10 @@ class PlainEtcd(Release):
         self.apply("Service", self.name, spec=service)
         self.apply("Service", f"{self.name}-headless", spec={**service, "clusterIP": "None", "publishNotReadyAddresses": True})
         self.set_initial_cluster(replicas, "new")
-        pod = {"enableServiceLinks": False, "containers": [self.container_spec()], "volumes": [{"name": "tls", "secret": {"secretName": "server"}}]}
         claim = {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "64Mi"}}}}
         self.apply("StatefulSet", self.name, "apps/v1", spec={
             "replicas": replicas, "serviceName": f"{self.name}-headless", "podManagementPolicy": "Parallel", "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": pod}, "volumeClaimTemplates": [claim]})
+            "template": {"metadata": {"labels": labels}, "spec": self.pod_spec()}, "volumeClaimTemplates": [claim]})
         enable_auth(self.wait_ready(replicas).wait_serving()[0])
         return self
 
@@ -63,3 +65,13 @@ class PlainEtcd(Release):
             self.change_members("add", {"peerURLs": [self.peer_url(f"{self.name}-{ordinal}")]})
             self.set_initial_cluster(ordinal + 1, "existing")
             self.scale(ordinal + 1).wait_serving()
+
+
+class IdleSidecar(PlainEtcd):
+    """Adds a native sidecar and a preStop hook that do nothing. It shows what the kubelet needs for any pod of that shape."""
+
+    def pod_spec(self):
+        pod = super().pod_spec()
+        pod["containers"][0]["lifecycle"] = {"preStop": {"exec": {"command": ["/usr/local/bin/etcd", "--version"]}}}
+        sidecar = {"name": "idle", "restartPolicy": "Always", "image": self.lab.pause_name}
+        return {**pod, "initContainers": [sidecar]}

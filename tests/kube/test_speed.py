@@ -3,20 +3,21 @@
 USHER_SPEED_ROUNDS=50 tests/run-pytest -s -m slow tests/kube/test_speed.py -k go_client
 
 The times are printed and not asserted, because they depend on the machine. USHER_SPEED_VALUES overrides chart values: `key=value,key=value`.
-USHER_SPEED_LOGS=1 prints what the stopping pods logged.
+USHER_SPEED_LOGS=1 prints what the stopping pods logged. USHER_SPEED_SIDECAR=1 gives plain etcd an idle sidecar and a hook.
 """
 import collections
 import concurrent.futures
 import contextlib
 import json
 import os
+import re
 import statistics
 import subprocess
 import time
 
 import api_client
 import pytest
-from plain_etcd import PlainEtcd
+from plain_etcd import IdleSidecar, PlainEtcd
 from production import PASSWORD, Production
 from release import Release, call, client_address
 
@@ -159,8 +160,11 @@ def measure(releases, client, prepare=lambda release: None):
         report(results)
     agent = releases["etcd-usher"]
     agent.check(3)
-    summaries = [summary for (_, name), rounds in results.items() if name == "etcd-usher" for _, summary in rounds]
-    assert not [summary for summary in summaries if summary["errors"] or summary["panicked"]]
+    scaled, deleted = ([summary for _, summary in results[scenario, "etcd-usher"]] for scenario in ("scale_down", "delete_leader"))
+    assert not [summary for summary in scaled + deleted if summary["panicked"]]
+    assert not [error for summary in scaled for error in summary["errors"]]
+    # Raft drops a write that reaches the leader during a leadership transfer. If a follower has forwarded it, it times out.
+    assert not [error for summary in deleted for error in summary["errors"] if not re.search("raft proposal dropped|request timed out", error)]
     assert not [event for reason in ("FailedPreStopHook", "FailedPostStartHook", "FailedKillPod") for event in agent.events(reason)]
 
 
@@ -168,7 +172,8 @@ def measure(releases, client, prepare=lambda release: None):
 def releases(lab, namespace):
     values = ",".join(filter(None, ["usher.installBy=hook", os.environ.get("USHER_SPEED_VALUES")]))
     lab.kubectl("create", "namespace", f"{namespace}-plain")
-    yield {"etcd-usher": Release(lab, namespace).install(3, "--set", values), "plain etcd": PlainEtcd(lab, f"{namespace}-plain").install(3)}
+    name, baseline = ("idle sidecar", IdleSidecar) if os.environ.get("USHER_SPEED_SIDECAR") == "1" else ("plain etcd", PlainEtcd)
+    yield {"etcd-usher": Release(lab, namespace).install(3, "--set", values), name: baseline(lab, f"{namespace}-plain").install(3)}
     lab.kubectl("delete", "namespace", f"{namespace}-plain", "--wait=false")
 
 
