@@ -323,9 +323,9 @@ test: ## run the test suites that finish in minutes
 	@tests/tools/deps build demo test
 	@tests/run test
 
-check: ## run everything: sanitizers, valgrind, all mutants, the full cluster matrix, fault injection, lint
+check: ## run everything (many hours); PART=cluster-1 runs one of the parts that `tests/run parts` lists
 	@tests/tools/deps build demo test lint static
-	@tests/run check
+	@tests/run check $(PART)
 
 test-programs: $(UNIT_TESTS) $(WIRE_TESTS) $(if $(MODEL_SOURCES),$(BUILD)/model) $(if $(SIM_SOURCES),$(BUILD)/sim)
 	@:
@@ -376,9 +376,10 @@ test-kube: all ## a sample of the scenarios on real Kubernetes (ten minutes)
 	@tests/tools/deps build test kube
 	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && USHER_SAMPLE=1 tests/run-pytest -n 2 --dist loadfile -m 'not slow' tests/kube
 
-test-kube-all: all ## all scenarios on real Kubernetes, three files at a time (over half an hour)
+test-kube-all: all ## all scenarios on real Kubernetes (hours); KUBE=FILE selects some
 	@tests/tools/deps build test kube
-	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && tests/run-pytest -n 3 --dist loadfile --durations=20 tests/kube
+	@tests/kube/can-run
+	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && tests/run-pytest --durations=20 $(or $(KUBE),tests/kube)
 
 test-charts: all ## test charts and manifests: rendering and validation, as local processes, and against a real API server
 	@tests/tools/deps build demo charts

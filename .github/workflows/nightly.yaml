@@ -6,9 +6,26 @@ on:
 permissions:
   contents: read
 jobs:
-  check:
+  parts:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "names=$(tests/run parts | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  check:
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120 # a part first builds the tools that it needs
     # The tests need Debian 12's packages, and create namespaces and cgroups.
     container:
       image: golang:1.26-bookworm
@@ -19,7 +36,9 @@ jobs:
           fetch-depth: 0 # the upgrade tests build older commits
           persist-credentials: false
       - run: git config --system safe.directory "$PWD"
-      - run: make check
+      - run: make check PART="$NAME"
+        env:
+          NAME: ${{ matrix.part }}
 
   images:
     uses: ./.github/workflows/images.yaml

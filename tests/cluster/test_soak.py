@@ -1,5 +1,5 @@
 """A long life: members join and leave, the Kubernetes API fails, certificates change. What an agent holds after many such rounds is what it held after the
-first ones. USHER_SOAK_S says how long; `make check` takes an hour."""
+first ones. USHER_SOAK_S says how long; `make check` takes 55 minutes."""
 import os
 import statistics
 import time

@@ -16,7 +16,10 @@ HALVES = {"1": ("test_guide_three_lines", "test_restart", "test_ghost", "test_pr
           "2": ("test_guide_bitnami", "test_guides", "test_bad_moments", "test_away")}
 HALF = os.environ.get("USHER_HALF", "")
 LEFT_OUT = [name for half, names in HALVES.items() if HALF and half != HALF for name in names]
-collect_ignore = [f"{name}.py" for name in LEFT_OUT]
+# USHER_KUBE_PART=2/8, as in `make check`, runs every eighth file, starting with the second.
+PART, PARTS = map(int, os.environ.get("USHER_KUBE_PART", "1/1").split("/"))
+FILES = sorted(path.stem for path in Path(__file__).parent.glob("test_*.py"))
+collect_ignore = [f"{name}.py" for name in FILES if name in LEFT_OUT or name not in FILES[PART - 1::PARTS]]
 
 
 def pytest_configure(config):
@@ -46,6 +49,8 @@ def pytest_testnodedown(node):
 def pytest_terminal_summary(terminalreporter):
     if LEFT_OUT:
         terminalreporter.write_line(f"sample: the fast scenarios on pods without {', '.join(LEFT_OUT)}; repeat with USHER_HALF={HALF} make test-kube")
+    if PARTS > 1:
+        terminalreporter.write_line(f"sample: part {PART}/{PARTS} of the scenarios on pods; repeat with USHER_KUBE_PART={PART}/{PARTS} make test-kube-all")
     if guides.Walk.ran:
         for line in guides.summary():
             terminalreporter.write_line(line)
