@@ -3,7 +3,7 @@
 USHER_SPEED_ROUNDS=50 tests/run-pytest -s -m slow tests/kube/test_speed.py -k go_client
 
 The times are printed and not asserted, because they depend on the machine. USHER_SPEED_VALUES overrides chart values: `key=value,key=value`.
-USHER_SPEED_LOGS=1 prints what the stopping pods logged. USHER_SPEED_SIDECAR=1 gives plain etcd an idle sidecar and a hook.
+USHER_SPEED_LOGS=1 prints what the stopping pods logged. USHER_SPEED_BASELINE=sidecar gives plain etcd an idle sidecar and a hook, and `none` omits it.
 """
 import collections
 import concurrent.futures
@@ -25,6 +25,7 @@ pytestmark = pytest.mark.slow
 ROUNDS = int(os.environ.get("USHER_SPEED_ROUNDS", "2"))
 SETTLE_S = 5.5  # etcd refuses a membership change for 5 s after a member has connected
 SURPLUS = ("etcd-3", "etcd-4")
+BASELINES = {"plain": {"plain etcd": PlainEtcd}, "sidecar": {"idle sidecar": IdleSidecar}, "none": {}}
 
 
 @contextlib.contextmanager
@@ -172,8 +173,9 @@ def measure(releases, client, prepare=lambda release: None):
 def releases(lab, namespace):
     values = ",".join(filter(None, ["usher.installBy=hook", os.environ.get("USHER_SPEED_VALUES")]))
     lab.kubectl("create", "namespace", f"{namespace}-plain")
-    name, baseline = ("idle sidecar", IdleSidecar) if os.environ.get("USHER_SPEED_SIDECAR") == "1" else ("plain etcd", PlainEtcd)
-    yield {"etcd-usher": Release(lab, namespace).install(3, "--set", values), name: baseline(lab, f"{namespace}-plain").install(3)}
+    baselines = BASELINES[os.environ.get("USHER_SPEED_BASELINE", "plain")]
+    yield {"etcd-usher": Release(lab, namespace).install(3, "--set", values),
+           **{name: baseline(lab, f"{namespace}-plain").install(3) for name, baseline in baselines.items()}}
     lab.kubectl("delete", "namespace", f"{namespace}-plain", "--wait=false")
 
 
