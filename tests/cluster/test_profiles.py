@@ -101,6 +101,10 @@ def reports_healthy_voters(pod, count):
     return len(members) == count and all(member["is_healthy"] for member in members)
 
 
+def stored_voters(pod):
+    return json.loads((pod.data / "usher.json").read_text())["voters"]
+
+
 @pytest.fixture(params=PROFILES, ids=lambda profile: "+".join(profile) or "defaults")
 def profile(request, bed):
     if "grpc-only" in request.param and bed.version == "3.4":
@@ -145,10 +149,11 @@ def test_life_cycle(bed, profile, configure):
     agent(pods[1], "verify")
     agent(pods[1], "snapshot", bed.folder / "snapshot.db")
 
-    voters = json.loads((pods[0].data / "usher.json").read_text())["voters"]
+    wait_until(lambda: len(stored_voters(pods[0])) == 3, "the first pod has seen the last promotion")
+    voters = stored_voters(pods[0])
     pods[0].stop()
     start(pods[0], profile)
-    assert json.loads((pods[0].data / "usher.json").read_text())["voters"] == voters, "a restart changed the members"
+    assert stored_voters(pods[0]) == voters, "a restart changed the members"
 
     agent(pods[2], "leave")
     pods[2].stop()
