@@ -98,6 +98,9 @@ static void take_status(struct round *round, struct http_batch *batch, size_t in
     struct member_query *query = &round->queries[index];
     bool is_first = (kind == REQUEST_STATUS) == (query->source == STATUS_FROM_REQUEST);
     char message[PROBLEM_BYTES];
+    enum etcd_refusal refusal = kind == REQUEST_STATUS && reply->outcome == HTTP_ANSWERED && reply->status != 200
+                                    ? etcd_reply_refusal(reply, message)
+                                    : REFUSAL_UNKNOWN;
 
     if (is_first && kind == REQUEST_OWN_METRICS && (reply->speaks_http2 || reply->was_hung_up)) {
         send_request(round, batch, index, REQUEST_STATUS);
@@ -107,8 +110,9 @@ static void take_status(struct round *round, struct http_batch *batch, size_t in
     } else if (reply->status == 200 && read_status(round, query, kind, reply)) {
         query->responded = TRI_YES;
         remember_linearizable_list(round->client, query->address, &query->status);
-    } else if (is_first && kind == REQUEST_STATUS && reply->status != 200 &&
-               etcd_refusal_is_about_token(etcd_reply_refusal(reply, message))) {
+    } else if (refusal == REFUSAL_TIMED_OUT) {
+        query->responded = TRI_NO; /* the gateway gives up just before our deadline, which the request tells it */
+    } else if (is_first && etcd_refusal_is_about_token(refusal)) {
         if (round->refused_count < MEMBERS_MAX)
             round->refused[round->refused_count++] = query->address;
         etcd_client_token_refused(round->client, query->address);

@@ -293,6 +293,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
         inspect_next(memory, iteration, now_ms);
     } else if (memory->step == STEP_TRAFFIC) {
         renew_addresses(&memory->survey, iteration->usher);
+        /* A stalled etcd may block the status request and still serve the metrics that `status` reads. This index
+         * shows that it is behind, and every healthy member has had time to reach it. */
+        memory->survey.committed_index = memory->committed_index;
         finish_poll(memory, iteration->usher);
     } else if (memory->step == STEP_SCAN) {
         scan(memory, iteration);

@@ -94,6 +94,7 @@ def test_a_silent_member_that_stays_connected_costs_no_readiness(bed, hidden):
 
 
 def test_a_stalled_member_without_an_agent_is_behind(bed):
+    """Its status request either reports an old index, or blocks behind a backend commit."""
     pods = bed.grow(bed.set(3))
     leader = leader_of(pods)
     stalled = next(pod for pod in pods if pod is not leader)

@@ -26,6 +26,7 @@ struct fake_etcd {
     bool has_auth, lists_to_all,
         is_learner; /* lists_to_all: like 3.4, it serves the member list and status without a token */
     const char *refuses_token_with, *roles, *members, *metrics; /* NULL: it is the only member; it has no metrics */
+    const char *status_error;
     int login_takes_ms, denial_takes_ms;
     bool has_no_quorum, hangs_up;
     bool uses_common_name; /* of a client certificate, for requests without a token; no such user exists */
@@ -85,6 +86,8 @@ static bool answer(struct fake_etcd *etcd, struct fake_server *server, int conne
         snprintf(body, sizeof body, "{" HEADER ",\"members\":[%s]}", etcd->members != NULL ? etcd->members : VOTER);
         return fake_reply(connection, 200, body);
     }
+    if (is_status && etcd->status_error != NULL)
+        return fake_reply(connection, 504, etcd->status_error);
     if (is_status)
         return fake_reply(connection, 200, "{" HEADER ",\"version\":\"3.6.14\",\"leader\":\"1\"}");
     if (strstr(request, "/v3/auth/user/get") != NULL) {
@@ -158,6 +161,28 @@ static bool read_status(struct etcd_client *client, const char *address, struct 
     etcd_client_ask(client, &query, 1, deadline);
     *out = query.status;
     return query.responded == TRI_YES;
+}
+
+/* With a stalled disk, etcd's status request can block while its gateway still works. */
+static void a_timeout_at_the_gateway_is_no_response(void **state)
+{
+    static const struct {
+        const char *error;
+        enum tri responded;
+    } rows[] = {
+        {"{\"code\":4,\"message\":\"context deadline exceeded\"}", TRI_NO},
+        {"{\"code\":4,\"message\":\"stream terminated by RST_STREAM with error code: CANCEL\"}", TRI_NO},
+        {"<html>a proxy's error page</html>", TRI_UNKNOWN},
+    };
+    struct bench *bench = *state;
+
+    bench->etcd.has_auth = false;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct member_query query = {.address = bench->etcd.server.url, .source = STATUS_FROM_REQUEST};
+        bench->etcd.status_error = rows[i].error;
+        etcd_client_ask(&bench->client, &query, 1, deadline_in_ms(LONG_MS));
+        assert_int_equal(query.responded, rows[i].responded);
+    }
 }
 
 static void a_token_is_renewed_wherever_it_is_refused(void **state)
@@ -525,6 +550,7 @@ static void a_login_that_reached_no_server_does_not_delay_the_next(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_timeout_at_the_gateway_is_no_response, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_token_is_renewed_wherever_it_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_login_for_a_learner_goes_to_a_voter, set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_member_gets_its_own_token, set_up, tear_down),

@@ -142,7 +142,7 @@ struct published_status {
     /* -- the cluster, from the last linearizable member list -- */
     int64_t list_read_at_ms;  /* -1 = never */
     int64_t asked_at_ms;      /* time of the last round; -1 = never */
-    uint64_t committed_index; /* with which the sidecar's last survey has compared the members; 0 = unknown */
+    uint64_t committed_index; /* that every healthy member had reached by the sidecar's last survey; 0 = unknown */
     size_t member_count;
     struct published_member members[MEMBERS_MAX]; /* last, because unused rows are neither initialized nor copied */
 };
