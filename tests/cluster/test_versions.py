@@ -7,7 +7,7 @@ from bed.process import wait_until
 def needs(*versions):
     missing = [version for version in versions if version not in VERSIONS]
     if missing:
-        pytest.skip(f"etcd {', '.join(missing)} is not to be had here")
+        pytest.skip(f"needs etcd {', '.join(missing)} in USHER_VERSIONS")
 
 
 def upgrade(bed, pods, version, writer):
