@@ -174,10 +174,10 @@ def test_the_whole_way(sides):
     check(new, writer)
 
 
-def mistakes_are_named(walk, old, machine):
+def mistakes_are_named(old, machine):
     """What a person gets wrong in the second step, and is told in the third: ("a finding", "what it names")."""
     subprocess.run(["cp", "-r", old[0].folder / "etc/kubernetes/pki/etcd", machine.folder / "home/of-cp1"], check=True, timeout=60)
-    typed = "\n".join(walk.guide.block("3. Run the preflight checks").lines)
+    typed = "\n".join(LINKED_STEPS.guide.block("3. Run the preflight checks").lines)
     for settings, finding, named in (
             ("ETCD_PEER_CERT_FILE=~/of-cp1/healthcheck-client.crt ETCD_PEER_KEY_FILE=~/of-cp1/healthcheck-client.key", "certificate-for-clients",
              "healthcheck-client.crt"),
@@ -195,7 +195,7 @@ def test_mistakes_and_the_way_back(sides):
     old, new = sides
     writer = write_through(old)
     walk = prepare(old, new)
-    mistakes_are_named(walk, old, new[0])
+    mistakes_are_named(old, new[0])
     LINKED_STEPS.run("4. Join the new machines", *new[:2])
     walk.run("5. Switch the API servers", *old)
     walk.run("5. Switch the API servers / Update kubeadm-config", old[0])
