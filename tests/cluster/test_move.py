@@ -100,14 +100,23 @@ def test_who_is_not_reached_from_one_pod_is_not_dead(bed, network):
     wait_until(lambda: step("2:3:plain", west[:2])[:3] == ["retire", "0", f"{gone:x}"], "the dead one goes")
 
 
+def add_root_user(pod):
+    """etcd 3.4 hashes the password while it applies the request. On a busy machine the request times out, and still takes effect."""
+    try:
+        return call(pod.client, "/v3/auth/user/add", {"name": "root", "password": "secret"}, timeout=120)
+    except RuntimeError as error:
+        assert "timed out" in str(error) or "already exists" in str(error), error
+        return "already exists" in str(error)
+
+
 @pytest.mark.slow
 def test_a_step_waits_for_a_slow_login(bed, secret):  # noqa: F811
     """etcd needs longer to check the password than one poll of the members takes."""
     west = bed.pod("etcd-0")
     west.etcd_flags = ["--bcrypt-cost=15"]
     west.start_and_wait()
-    for path, body in (("user/add", {"name": "root", "password": "secret"}), ("role/add", {"name": "root"}),
-                       ("user/grant", {"user": "root", "role": "root"}), ("enable", {})):
+    wait_until(lambda: add_root_user(west), "etcd has the user root", 120)
+    for path, body in (("role/add", {"name": "root"}), ("user/grant", {"user": "root", "role": "root"}), ("enable", {})):
         call(west.client, f"/v3/auth/{path}", body, timeout=120)
     east = bed.pod("etcd-0", "east", join=[west], bootstrap="never")
     east.env_extra = {"USHER_USER": "root", "USHER_PASSWORD_FILE": str(secret)}
