@@ -413,8 +413,9 @@ def test_concurrent_writers_and_the_loss_of_the_leader(bed, secret):  # noqa: F8
                     acknowledged.add(key)
                 if leader.etcd.is_running and etcd.keys(b"/app/0000000"):
                     leader.kill()
+                    assert process.poll() is None, "undelete ended before the leader was killed"
             output = process.stdout.read()
-        assert process.returncode == 0 and "retrying" in output, output
+        assert process.returncode == 0 and not leader.etcd.is_running, output
         found = etcd.keys(b"/app/")
     finally:
         plain.ROOT_PASSWORD.clear()
