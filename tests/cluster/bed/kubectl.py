@@ -144,7 +144,10 @@ class Kubectl:
             return self.set.secret[template.split('"')[1]]
         if kind == "pods":
             return jsonpath.render(template, {"items": list(filter(None, (self.set.find("pods", pod.name) for pod in self.set.pods)))})
-        found = self.set.api.config_map if kind == "configmap" else self.set.find(f"{kind}s", name)
+        if kind == "configmap":
+            found = self.set.api.config_map if name == self.set.api.config_map["metadata"]["name"] else None
+        else:
+            found = self.set.find(f"{kind}s", name)
         return jsonpath.render(template, found) if found else ""
 
     def _exec(self, arguments, stdin):
