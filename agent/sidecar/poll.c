@@ -2,6 +2,7 @@
 #include "usher/core/cluster/known_bad.h"
 #include "usher/core/cluster/member_health.h"
 #include "usher/core/cluster/record_restore.h"
+#include "usher/core/sidecar/quorum.h"
 #include "usher/disk/data_health.h"
 #include "usher/join/observe.h"
 #include "usher/sidecar/sidecar.h"
@@ -319,16 +320,20 @@ static bool is_finished(const struct sidecar *sidecar)
     return state->has_left && state->pod_is_terminating && sidecar->usher.counters.leaves_done > 0;
 }
 
+/* A member list proves that a quorum runs. If fewer voters serve, a closed port may just be a wrong client URL. */
 static bool has_reached_all_members(const struct iteration *iteration)
 {
     const struct cluster_view *view = &iteration->usher->view;
+    size_t serving_voters = 0;
 
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
-        if (member_signs_in_view(view, member->id).response != RESPONSE_SERVES && !member_port_is_closed(view, member))
+        if (member_signs_in_view(view, member->id).response == RESPONSE_SERVES)
+            serving_voters += member->is_learner ? 0 : 1;
+        else if (!member_port_is_closed(view, member))
             return false;
     }
-    return iteration_has_member_list(iteration);
+    return iteration_has_member_list(iteration) && serving_voters >= quorum_size(member_list_voter_count(&view->list));
 }
 
 /* dns: and srv: endpoints lead to the members whose client URLs are polled anyway, and so double the TLS handshakes for
