@@ -379,8 +379,11 @@ void sidecar_poll(struct sidecar *sidecar)
         read_record_once(sidecar);
         observe_add_known_addresses(usher, &request);
     }
-    if (!poll_without_lookups(sidecar, &request) && !observe_poll(usher, &request, deadline_in_ms(POLL_MS), NULL))
-        return;
+    if (!poll_without_lookups(sidecar, &request)) {
+        began_ms = world_now_ms(world); /* the member list is only as old as the poll that read it */
+        if (!observe_poll(usher, &request, deadline_in_ms(POLL_MS), NULL))
+            return;
+    }
     update_own_etcd(sidecar);
     read_identity(sidecar);
     take_alarm(sidecar);

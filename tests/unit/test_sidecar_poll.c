@@ -266,6 +266,27 @@ static void a_leave_uses_lookups_only_if_it_needs_them(void **state)
     }
 }
 
+static bool slow_poll(void *self, const struct poll_request *request, struct deadline deadline,
+                      struct cluster_view *out, struct usher_error *err)
+{
+    fake.jumped_ms += 1500;
+    return fake_poll(self, request, deadline, out, err);
+}
+
+static void a_repeated_poll_does_not_age_the_member_list(void **state)
+{
+    (void)state;
+    snprintf(fake.settings.endpoints[fake.settings.endpoint_count++], URL_BYTES, "dns:etcd:2379");
+    fake.view.endpoints[2].state = ENDPOINT_UNKNOWN;
+    sidecar_poll(&sidecar);
+    fake.world.etcd.poll = slow_poll;
+    sidecar.iteration.asked = LEAVE_ASKED_HOOK;
+    sidecar.iteration.leaving_since_ms = iteration_now_ms(&sidecar.iteration);
+    sidecar_poll(&sidecar);
+    assert_true(sidecar.iteration.list_read_at_ms >= sidecar.iteration.leaving_since_ms + 1500);
+    assert_true(sidecar.iteration.list_read_at_ms <= iteration_now_ms(&sidecar.iteration) - 1500);
+}
+
 static void a_terminating_pod_stops_polling_the_others_once_its_leave_is_answered(void **state)
 {
     (void)state;
@@ -289,6 +310,7 @@ int main(void)
         TEST(the_local_endpoint_must_report_our_ids),
         TEST(other_members_are_polled_only_when_needed),
         TEST(a_leave_uses_lookups_only_if_it_needs_them),
+        TEST(a_repeated_poll_does_not_age_the_member_list),
         TEST(a_terminating_pod_stops_polling_the_others_once_its_leave_is_answered),
         TEST(removals_are_expected_during_and_after_a_leave),
         TEST(the_member_list_determines_our_membership),
