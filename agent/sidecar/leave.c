@@ -243,7 +243,11 @@ static bool record_migration(struct leaving *leaving, const struct iteration *it
                                   .cluster = iteration->cluster};
     struct usher_error err = {0};
 
-    if (!iteration->state.has_left || leaving->migration_was_recorded || !leave_was_last_of_set(&facts))
+    if (!iteration->state.has_left || leaving->migration_was_recorded)
+        return true;
+    if (cluster_has_member_list(&facts))
+        leaving->was_last_of_set = leave_was_last_of_set(&facts);
+    if (!leaving->was_last_of_set)
         return true;
     leaving->migration_was_recorded =
         iteration_read_record(iteration) && apply_record_migrated(iteration->usher, call_deadline(iteration), &err);

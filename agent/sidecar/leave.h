@@ -90,6 +90,7 @@ struct leaving {
 
     /* -- what was already reported -- */
     struct member_id acknowledged_removal; /* our member, once etcd has answered its removal with success */
+    bool was_last_of_set;                  /* by the last member list after our removal; a later poll may have none */
     bool migration_was_recorded; /* the migration is in the set record, or that was tried until the deadline */
     bool left_event_was_sent;    /* as an event */
     enum reason stayed_for;      /* reason of the last decision, if it was STAY */

@@ -214,6 +214,7 @@ static void the_last_member_records_the_migration(void **state)
     sidecar.iteration.leaving_since_ms = fake.world.clock.now_ms(&fake);
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* the write will be retried */
     fake.swap_fails = false;
+    view->live = LIVE_UNKNOWN; /* SIGTERM interrupts the next poll */
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP));
     assert_true(fake.record.has_migrated_away);
     assert_int_equal(fake.verdict, REASON_LEFT);
