@@ -1,0 +1,1 @@
+"""The parts of test_long_scenario.py."""

@@ -1,0 +1,30 @@
+"""One cluster with the production values and continuous encrypted backups goes through each step twice, in an order that a seed draws.
+
+A client writes throughout. After each step, the cluster must have the expected ID and voters, every member must have every acknowledged write,
+and the backup must be encrypted and current. Only a restore may discard writes: scenario/restore.py says which.
+
+USHER_SEED sets the seed, which is the commit ID by default. USHER_STEPS=scale,restore runs only these steps, in this order.
+Run with -s to see the commands and the figures.
+"""
+import pytest
+from scenario.plan import Plan
+from scenario.restore import restore
+from scenario.scale import scale
+from scenario.state import Scenario
+
+pytestmark = pytest.mark.slow
+STEPS = {"scale": scale, "restore": restore}
+
+
+def test_the_features_work_together(town, namespace, tmp_path, record_property):
+    plan = Plan(STEPS)
+    record_property("sample", plan.describe())
+    print(f"\nsample: {plan.describe()}", flush=True)  # a run that is killed prints no summary
+    with Scenario(town, namespace, tmp_path, plan.random) as scenario:
+        try:
+            scenario.install()
+            for name in plan.steps:
+                scenario.run(name, STEPS[name])
+        except (Exception, pytest.fail.Exception):
+            scenario.print_logs()
+            raise
