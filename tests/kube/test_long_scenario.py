@@ -10,10 +10,11 @@ import pytest
 from scenario.plan import Plan
 from scenario.restore import restore
 from scenario.scale import scale
+from scenario.slow_disk import slow_disk
 from scenario.state import Scenario
 
 pytestmark = pytest.mark.slow
-STEPS = {"scale": scale, "restore": restore}
+STEPS = {"scale": scale, "restore": restore, "slow-disk": slow_disk}
 
 
 def test_the_features_work_together(town, namespace, tmp_path, record_property):
