@@ -9,13 +9,14 @@ Run with -s to see the commands and the figures.
 import pytest
 from scenario.plan import Plan
 from scenario.restore import restore
+from scenario.rotate_ca import rotate_ca
 from scenario.rotate_key import rotate_key
 from scenario.scale import scale
 from scenario.slow_disk import slow_disk
 from scenario.state import Scenario
 
 pytestmark = pytest.mark.slow
-STEPS = {"scale": scale, "restore": restore, "slow-disk": slow_disk, "rotate-key": rotate_key}
+STEPS = {"scale": scale, "restore": restore, "slow-disk": slow_disk, "rotate-key": rotate_key, "rotate-ca": rotate_ca}
 
 
 def test_the_features_work_together(town, namespace, tmp_path, record_property):
