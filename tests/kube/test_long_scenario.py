@@ -7,6 +7,7 @@ USHER_SEED sets the seed, which is the commit ID by default. USHER_STEPS=scale,r
 Run with -s to see the commands and the figures.
 """
 import pytest
+from scenario.migrate import migrate
 from scenario.plan import Plan
 from scenario.restore import restore
 from scenario.rotate_ca import rotate_ca
@@ -16,7 +17,7 @@ from scenario.slow_disk import slow_disk
 from scenario.state import Scenario
 
 pytestmark = pytest.mark.slow
-STEPS = {"scale": scale, "restore": restore, "slow-disk": slow_disk, "rotate-key": rotate_key, "rotate-ca": rotate_ca}
+STEPS = {"scale": scale, "restore": restore, "slow-disk": slow_disk, "rotate-key": rotate_key, "rotate-ca": rotate_ca, "migrate": migrate}
 
 
 def test_the_features_work_together(town, namespace, tmp_path, record_property):

@@ -13,7 +13,19 @@ class Ledger(RecordingWriter):
 
     def __init__(self, addresses, password):
         super().__init__(addresses, password)
-        self.discarded = set()
+        self.discarded, self.must_reconnect = set(), False
+
+    def switch_to(self, addresses):
+        """Gives the client other endpoints, and waits until it writes through them."""
+        self.addresses, self.must_reconnect = addresses, True
+        wait_until(lambda: not self.must_reconnect, "the client has closed its connection", 60)
+        self.next_write()
+
+    def post(self, path, body):
+        if self.must_reconnect:
+            self.must_reconnect = False
+            raise ConnectionAbortedError("the endpoints have changed")
+        return super().post(path, body)
 
     def next_write(self):
         """Waits for a write that was sent after this call. The first acknowledgement may be for an earlier one."""
