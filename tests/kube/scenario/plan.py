@@ -27,7 +27,8 @@ class Plan:
 
 
 def draw_order(names, seed):
-    """Each step twice."""
+    """Each step twice. One upgrade comes first, because the other steps need the current release."""
     steps = sorted(2 * list(names))
+    steps.remove("upgrade")
     random.Random(seed).shuffle(steps)
-    return steps
+    return ["upgrade", *steps]

@@ -1,5 +1,6 @@
 """The cluster that the steps operate on, and the checks that follow each step."""
 import contextlib
+import functools
 import time
 
 import pytest
@@ -9,6 +10,7 @@ from restores import cluster_id
 from .backups import Backups
 from .ledger import Ledger
 from .site import CHART, MEMBERS, Site, read_yaml
+from .upgrade import load_old_release
 
 LONGEST_GAP_S = 30  # as in the migration tests: above a few elections on a busy machine
 
@@ -25,6 +27,10 @@ class Scenario(contextlib.ExitStack):
         self.backups = self.enter_context(contextlib.closing(Backups(lab, folder)))
         self.site = self.add_site("etcd")
 
+    @functools.cached_property
+    def old_chart(self):
+        return load_old_release(self.lab, self.folder)
+
     def add_site(self, name):
         namespace = f"{self.namespace}-{len(self.sites)}"
         self.lab.kubectl("create", "namespace", namespace)
@@ -33,11 +39,15 @@ class Scenario(contextlib.ExitStack):
         self.backups.create_secret(self.sites[-1])
         return self.sites[-1]
 
-    def install(self):
-        """Installs the production values, and starts the client."""
+    def install(self, is_old):
+        """Installs the old or the current release with its production values, and starts the client."""
         site = self.site
-        site.values = read_yaml(CHART / "values-production.yaml") | {"snapshots": self.backups.values()}
-        site.apply("install")
+        site.values = read_yaml(CHART / "values-production.yaml")
+        if is_old:
+            site.apply("install", self.old_chart, read_yaml(self.old_chart / "values-production.yaml"))
+        else:
+            site.values["snapshots"] = self.backups.values()
+            site.apply("install")
         site.wait_ready(MEMBERS).configure_clients()
         self.lab.wait(lambda: site.events("AuthEnabled"), "authentication is enabled", 120, 1)
         self.ledger = self.enter_context(Ledger(site.addresses_now(), client.ROOT_PASSWORD[0]))
