@@ -82,7 +82,8 @@ static void report_warnings(const struct restore_run *run)
         admin_print(run->admin, "warning: not checked whether the agent's etcd user exists in this snapshot");
     if (local->snapshot.has_auth == TRI_NO && settings->tls.user[0] != '\0')
         admin_print(run->admin, "warning: authentication is disabled in this snapshot: the restored cluster accepts "
-                                "anonymous clients until you run `etcdctl auth enable`");
+                                "anonymous clients until --enable-auth (the chart's auth.autoEnable) enables it, or "
+                                "you run `etcdctl auth enable`");
     if (settings->restore_bump == 0 || (version_is_known(version) && !etcd_has(version, ETCD_BUMPS_REVISION)))
         admin_print(run->admin,
                     "warning: the revision will decrease (%s): restart all clients that watch keys after the restore",
