@@ -43,7 +43,7 @@ def compact(pods):
     def is_counted():
         call(pods[0].client, "/v3/kv/put", {"key": encode("a"), "value": encode("b")})
         return all(int(pod.status()["dbSizeInUse"]) < size_of(pod) * 0.75 for pod in pods)
-    wait_until(is_counted, "all have dropped the history")
+    wait_until(lambda: unless_refused(is_counted), "all have dropped the history")
 
 
 def can_read_at(pod, revision):
