@@ -131,7 +131,8 @@ static bool retry_upload(struct shipper *shipper)
     while (shipper->closed.bytes > 0) {
         message_copy_line(&shipper->failure.message, line, sizeof line);
         fprintf(stderr, SHIPPER_FAILED_PREFIX "%.2000s\n", line);
-        if (admin_sleep(shipper->admin, SHIPPING_TURN_MS + shipper->interval_ms, deadline_in_ms(RETRY_MAX_MS)))
+        if (admin_is_interrupted(shipper->admin) ||
+            admin_sleep(shipper->admin, SHIPPING_TURN_MS + shipper->interval_ms, deadline_in_ms(RETRY_MAX_MS)))
             return false;
         if (upload_once(shipper))
             return true;

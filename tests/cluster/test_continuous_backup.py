@@ -3,6 +3,7 @@ import base64
 import contextlib
 import json
 import os
+import select
 import signal
 import subprocess
 import threading
@@ -165,6 +166,25 @@ def test_an_outage_of_the_store_and_a_compaction_leave_a_reported_gap(bed, s3):
     await_backup([pod])
     assert_restorable(bed, s3, pod)
     assert "continuous" not in warnings_of(pod)
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_the_shipper_ends_with_its_sidecar_although_the_store_fails(bed, s3):
+    pod, = secure_pods(bed, s3, 1)
+    pod.env_extra["USHER_SNAPSHOT_CHANGES"] = "10s"
+    start(bed, [pod])
+    shipper = os.pidfd_open(shipper_pid(pod))
+    try:
+        s3.refuse = UNAVAILABLE
+        put(pod, "pending")
+        wait_until(lambda: changes(pod)["lag_seconds"] > 0, "the change waits for its upload")
+        pod.sidecar.kill()
+        assert select.select([shipper], [], [], 30)[0], "the shipper keeps retrying"
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            signal.pidfd_send_signal(shipper, signal.SIGKILL)
+        os.close(shipper)
 
 
 @pytest.mark.slow

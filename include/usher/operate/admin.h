@@ -78,7 +78,8 @@ enum { ADMIN_PROGRESS_TIMEOUT_MS = 60 * 1000 };
 
 /* Returns when --timeout expires, counted from now; never if it is 0. */
 struct deadline admin_timeout(const struct admin_command *admin);
-/* Sleeps for `ms`, but not past `by`. Returns true if the user interrupted the command. */
+/* Sleeps for `ms`, but not past `by`. Returns true if a signal ended the sleep. A signal that was noticed earlier does
+ * not end it, so a loop must also check admin_is_interrupted(). */
 bool admin_sleep(const struct admin_command *admin, int64_t ms, struct deadline by);
 bool admin_is_interrupted(const struct admin_command *admin);
 /* Reads the status of one endpoint. Returns false if it does not respond within 2 s. */
