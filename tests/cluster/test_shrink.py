@@ -157,7 +157,7 @@ def test_at_a_quiet_hour(bed):
     for pod in pods:
         pod.env_extra |= {"USHER_SHRINK_AT": "00:00-24:00", "USHER_SNAPSHOT_EVERY": "6h", "USHER_SNAPSHOT_TO": "file:/not-mounted"}
     bed.grow(pods)
-    fill(pods, megabytes=120)
+    fill(pods, times=3, megabytes=60)
     writer = Writer(lambda: [pod.client for pod in pods])
     writer.start()
     compact(pods)
