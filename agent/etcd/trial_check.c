@@ -20,9 +20,12 @@ static bool check(struct etcd_client *client, const char *url, struct deadline d
 {
     struct member_query query = {.address = url, .source = STATUS_FROM_REQUEST};
 
+    /* Unlike call(), this is repeated over gRPC if the port serves no JSON, and the client remembers that. */
+    etcd_client_ask(client, &query, 1, deadline);
     if (!call(client, url, "/v3/auth/role/list", "{}", deadline, err))
         return usher_error_wrap(err, "the agent cannot log in to the restored data as an administrator");
-    etcd_client_ask(client, &query, 1, deadline);
+    if (query.responded != TRI_YES) /* a slow login has only now ended */
+        etcd_client_ask(client, &query, 1, deadline);
     if (query.responded != TRI_YES)
         return usher_error_set(err, "etcd did not report the status of the restored data");
     *out = query.status;

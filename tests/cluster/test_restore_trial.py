@@ -11,6 +11,7 @@ from bed.client import call
 from bed.process import wait_until
 from bed.restore import (COMPLETE, Cluster, archives_of, assert_replaced, deploy_fixture, log_of, put,  # noqa: F401
                          save_snapshot, staged_files)
+from test_grpc import begin_grpc_port
 from test_restore_interrupted import assert_old_cluster_continues, start_with_snapshot
 from test_rolled_back import programs_of
 from test_tls_and_auth import Authority, tls_set
@@ -119,6 +120,17 @@ def test_with_tls_and_authentication_twice(bed, password_file, deploy):
         assert restore(west, snapshot, *flags).outcome == COMPLETE
         client.HEADERS_OF.clear()
         assert Cluster.of(pods[1]).id != before.id and "later" not in client.read_keys(pods[1].client)
+
+
+def test_a_client_port_that_serves_only_grpc(bed, deploy):
+    if bed.version == "3.4":
+        pytest.skip("etcd 3.4 has no --listen-client-http-urls")
+    pod, = bed.set(1)
+    begin_grpc_port(pod, f"http://{pod.ip}:2379")
+    west, snapshot, original = start_with_snapshot(deploy, [pod])
+
+    assert restore(west, snapshot).outcome == COMPLETE
+    assert Cluster.of(pod).id != original.id
 
 
 def test_a_user_without_the_root_role_fails_the_trial(bed, password_file, deploy):
