@@ -37,6 +37,7 @@ def ipv6_address(bed):
 
     def create():
         if not addresses:
+            subprocess.run(["ip", "link", "delete", link], capture_output=True, timeout=20)  # left by a killed run; the bed holds this block's lock
             run("ip", "link", "add", link, "up", "type", "veth", "peer", "name", f"{link}p")
             run("ip", "link", "set", f"{link}p", "up")
         addresses.append(f"fd75:7368:{bed.block:x}::{len(addresses) + 1}")
