@@ -84,7 +84,9 @@ def test_a_copy_in_staging(bed):
     copy = bed.pod("etcd-1", "staging", leave="asked")
     shutil.rmtree(copy.data)
     pods[1].etcd.signal(signal.SIGSTOP)  # a snapshot of the volume is of one moment
+    pods[1].sidecar.signal(signal.SIGSTOP)
     shutil.copytree(pods[1].data, copy.data)
+    pods[1].sidecar.signal(signal.SIGCONT)
     pods[1].etcd.signal(signal.SIGCONT)
     copy.new_life()
     refused = copy.init(limit=90)
