@@ -14,6 +14,7 @@ enum { FILE_BYTES = 256 * 1024, STEP_MS = 5000, NEXT_STEP_MS = 50, RETRY_MS = 50
 struct memory {
     /* What the last pass started from. A change starts another. */
     uint64_t file_stamp;
+    uint64_t raft_term; /* another member may have led between two polls */
     enum tri auth_is_enabled;
 
     bool is_running, awaits_owner;
@@ -152,10 +153,11 @@ static void run_iteration(void *own, const struct iteration *iteration)
     auth_is_enabled = iteration_last_status(iteration)->auth_is_enabled;
     has_only_our_voters =
         auth_has_only_our_voters(&(struct auth_facts){.view = &usher->view, .record = &usher->record});
-    if (file_stamp != memory->file_stamp || auth_is_enabled != memory->auth_is_enabled ||
-        (memory->awaits_owner && has_only_our_voters) ||
+    if (file_stamp != memory->file_stamp || iteration->own.raft_term != memory->raft_term ||
+        auth_is_enabled != memory->auth_is_enabled || (memory->awaits_owner && has_only_our_voters) ||
         (memory->again_at_ms != 0 && iteration_now_ms(iteration) >= memory->again_at_ms)) {
         memory->file_stamp = file_stamp;
+        memory->raft_term = iteration->own.raft_term;
         memory->auth_is_enabled = auth_is_enabled;
         memory->is_running = true;
         memory->awaits_owner = false;
