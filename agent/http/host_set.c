@@ -1,5 +1,7 @@
 #include "host_set.h"
 
+#include <string.h>
+
 #include "usher/core/fnv1a.h"
 #include "usher/core/net/url.h"
 
@@ -25,8 +27,11 @@ void host_set_add(struct host_set *set, const char *url)
 {
     uint64_t host = host_fingerprint(url);
 
-    if (set->count < HOSTS_MAX && find(set, host) == set->count)
-        set->hosts[set->count++] = host;
+    if (find(set, host) < set->count)
+        return;
+    if (set->count == HOSTS_MAX)
+        memmove(set->hosts, set->hosts + 1, --set->count * sizeof set->hosts[0]);
+    set->hosts[set->count++] = host;
 }
 
 void host_set_drop(struct host_set *set, const char *url)

@@ -16,7 +16,7 @@ struct host_set {
 };
 
 bool host_set_has(const struct host_set *set, const char *url);
-/* Does nothing if the set is full. */
+/* A full set forgets an old host, because the addresses of deleted pods are never dropped. */
 void host_set_add(struct host_set *set, const char *url);
 void host_set_drop(struct host_set *set, const char *url);
 

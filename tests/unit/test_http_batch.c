@@ -9,7 +9,9 @@
 
 #include <cmocka.h>
 
+#include "../../agent/http/host_set.h"
 #include "http_bench.h"
+#include "usher/etcd/etcd_grpc.h"
 
 struct waking {
     int fd;
@@ -249,6 +251,43 @@ static void a_full_batch_rejects_further_requests(void **state)
     http_client_free(client);
 }
 
+/* A port that serves only gRPC answers HTTP/1.1 with an HTTP/2 SETTINGS frame. */
+static void answer_with_http2(struct fake_server *server, int connection)
+{
+    static const char settings[] = {0, 0, 0, 4, 0, 0, 0, 0, 0};
+    char request[FAKE_REQUEST_BYTES];
+
+    if (fake_read(server, connection, request) && write(connection, settings, sizeof settings) > 0)
+        fake_stay_silent(server, connection);
+}
+
+/* A write uses gRPC only if its server is remembered. A pod has a new address after each restart. */
+static void a_new_grpc_server_is_remembered_after_many_others(void **state)
+{
+    struct http_client *client = new_client(-1);
+
+    (void)state;
+    for (int i = 0; i < 2 * HOSTS_MAX; i++) {
+        struct http_batch *batch = begin_batch(client, take_answer, NULL, LONG_MS);
+        struct fake_server server;
+        struct answer answer = {0};
+
+        fake_server_start(&server, answer_with_http2, NULL);
+        if (!http_client_speaks_grpc(client, server.url)) /* the kernel may assign a port twice */
+            http_batch_add(batch, &(struct http_request){.url = server.url,
+                                                         .body = "{}",
+                                                         .is_write = true,
+                                                         .grpc = etcd_grpc("/v3/cluster/member/remove"),
+                                                         .max_body_bytes = sizeof answer.body,
+                                                         .tag = &answer});
+        assert_true(http_batch_run(batch, false));
+        fake_server_stop(&server);
+        if (!http_client_speaks_grpc(client, server.url))
+            fail_msg("server %d is not remembered: %s", i + 1, answer.problem);
+    }
+    http_client_free(client);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +297,7 @@ int main(void)
         cmocka_unit_test(a_slow_request_continues_in_the_background),
         cmocka_unit_test(a_sufficient_partial_body_is_a_response),
         cmocka_unit_test(only_a_black_hole_is_still_connecting),
+        cmocka_unit_test(a_new_grpc_server_is_remembered_after_many_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
