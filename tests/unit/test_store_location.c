@@ -111,7 +111,10 @@ static void names_survive_a_round_trip(void **state)
     snapshot_name_write(&name, text);
     assert_string_equal(text, "etcd-20261231T235959Z-4711-cdf818194e3a8c32.db");
     assert_true(snapshot_name_read(text, &again));
-    assert_memory_equal(&again, &name, sizeof name);
+    assert_int_equal(again.time, name.time);
+    assert_int_equal(again.revision, name.revision);
+    assert_int_equal(again.cluster.value, name.cluster.value);
+    assert_int_equal(again.encoding, name.encoding);
     for (size_t i = 0; i < sizeof other_names / sizeof other_names[0]; i++)
         if (snapshot_name_read(other_names[i], &again))
             fail_msg("%s", other_names[i]);
