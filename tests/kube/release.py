@@ -147,10 +147,11 @@ class Release:
 
     # -- containers --
     def container(self, pod, name):
-        """Its status; usher is an init container where it is a native sidecar."""
-        status = self.pods()[pod]["status"]
-        found = status.get("containerStatuses", []) + status.get("initContainerStatuses", [])
-        return next(container for container in found if container["name"] == name)
+        """Its status, once the kubelet has reported it; usher is an init container where it is a native sidecar."""
+        def reported():
+            status = self.pods().get(pod, {}).get("status", {})
+            return [found for found in status.get("containerStatuses", []) + status.get("initContainerStatuses", []) if found["name"] == name]
+        return self.lab.wait(reported, f"a status of the container {name} of {pod}")[0]
 
     def restarts(self, pod, name):
         return self.container(pod, name)["restartCount"]
