@@ -185,5 +185,6 @@ int main(void)
                                               TEST(only_one_space_warning_is_published),
                                               TEST(an_etcd_that_does_not_run_is_not_a_lost_quorum),
                                               TEST(a_member_of_a_replaced_cluster_is_not_ready)};
+    fake_world_stop_clock();
     return cmocka_run_group_tests_name("publish_members", tests, NULL, NULL);
 }

@@ -238,5 +238,6 @@ int main(void)
                                               TEST(unresponsive_members_do_not_make_a_voter_unready),
                                               TEST(a_learner_is_promoted_after_one_full_poll),
                                               TEST(a_restart_is_quick_if_nothing_depends_on_etcds_exit)};
+    fake_world_stop_clock();
     return cmocka_run_group_tests_name("sidecar_loop_timing", tests, NULL, NULL);
 }
