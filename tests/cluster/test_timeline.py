@@ -5,7 +5,10 @@ import datetime
 import gzip
 import json
 import os
+import re
 import subprocess
+import time
+from pathlib import Path
 
 import pytest
 from bed import VERSIONS, Bed
@@ -358,6 +361,10 @@ def test_many_segments_fit_into_the_agents_memory(location):
         name = f"{2:019}-{3:019}-{START - datetime.timedelta(seconds=number):%Y%m%dT%H%M%SZ}.gz"
         os.link(segments[11 + 10 * (number % 5)], segments[11].with_name(name))  # a file has at most 65,000 links
     command = subprocess.Popen([USHER, "snapshot", location.text, f"--write={location.out}"])
-    _, status, usage = os.wait4(command.pid, 0)
-    print(f"{usage.ru_maxrss} kB, {usage.ru_utime + usage.ru_stime:.1f} s of CPU")
-    assert status == 0 and usage.ru_maxrss < 64 * 1024
+    peak_kib = 0
+    while command.poll() is None:  # ru_maxrss would include this interpreter's memory from before the exec
+        if found := re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{command.pid}/status").read_text()):
+            peak_kib = int(found[1])
+        time.sleep(0.005)
+    print(f"{peak_kib} KiB")
+    assert command.returncode == 0 and 0 < peak_kib < 64 * 1024
