@@ -1,7 +1,7 @@
 """A long life: members join and leave, the Kubernetes API fails, certificates change. What an agent holds after many such rounds is what it held after the
 first ones. USHER_SOAK_S says how long; `make check` takes 55 minutes."""
 import os
-import statistics
+import threading
 import time
 from pathlib import Path
 
@@ -24,9 +24,15 @@ def held(pod):
     return len(list((proc / "fd").iterdir())), int(lines["Private_Dirty"].split()[0])
 
 
-def usual(rounds):
-    """What each pod held in the middle one of them."""
-    return [(statistics.median(files), statistics.median(memory)) for files, memory in (zip(*of_one) for of_one in zip(*rounds))]
+def least(samples):
+    """The fewest open files and the least memory of each pod."""
+    return [tuple(map(min, zip(*of_one))) for of_one in zip(*samples)]
+
+
+def sample(pods, samples, is_over):
+    """Free heap pages stay resident until the agent trims its heap, once a minute. Only the moment after that shows the memory in use."""
+    while not is_over.wait(0.1):
+        samples.append([held(pod) for pod in pods])
 
 
 def new_certificates(authority, addresses):
@@ -35,7 +41,7 @@ def new_certificates(authority, addresses):
     authority.client("/O=usher/CN=usher")
 
 
-def test_an_agent_holds_no_more_than_at_first(bed):
+def test_an_agent_holds_no_more_than_at_first(bed, request):
     authority = Authority(bed.folder, "ours")
     addresses = [bed.address(number) for number in range(1, 7)]
     with KubeApi(bed, replicas=3) as api:
@@ -44,7 +50,9 @@ def test_an_agent_holds_no_more_than_at_first(bed):
             api.start_pod(pod).wait_ready()
         writer = Writer(lambda: [pod.client for pod in pods[:3]], pause=0.01)
         writer.start()
-        seen, began = [], time.monotonic()
+        seen, samples, is_over, began = [], [], threading.Event(), time.monotonic()
+        request.addfinalizer(is_over.set)
+        threading.Thread(target=sample, args=(pods[:3], samples, is_over), daemon=True).start()
         while time.monotonic() - began < SOAK_S or len(seen) < FIRST_ROUNDS + 6:
             api.replicas = 4
             api.start_pod(pods[3]).wait_ready()
@@ -57,11 +65,15 @@ def test_an_agent_holds_no_more_than_at_first(bed):
             wait_until(lambda: len(bed.members(pods[0])) == 3, "it left")
             pods[3].lose_volume()
             time.sleep(1)  # what the round began has ended
-            seen.append([held(pod) for pod in pods[:3]])
+            seen.append(least(samples))
+            samples.clear()
+        is_over.set()
         third = (len(seen) - FIRST_ROUNDS) // 3
-        at_first, at_last = usual(seen[FIRST_ROUNDS:FIRST_ROUNDS + third]), usual(seen[-third:])
+        at_first, at_last = least(seen[FIRST_ROUNDS:FIRST_ROUNDS + third]), least(seen[-third:])
         print(f"{len(seen)} rounds: (open files, KiB) of each were {at_first}, and are {at_last}")
-        course = "\n".join(map(str, seen[::max(1, len(seen) // 30)]))
+        step = max(1, len(seen) // 30)
+        course = "\n".join(str(least(seen[first:first + step])) for first in range(0, len(seen), step))
+        assert len(at_first) == len(at_last) == 3, "the sampling has failed"
         for (files, memory), (files_now, memory_now) in zip(at_first, at_last):
             assert files_now <= files and memory_now <= memory * 1.01 + ROOM_KIB, f"in the course of time:\n{course}"
         bed.check(pods[:3], writer)
