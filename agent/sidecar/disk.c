@@ -98,7 +98,8 @@ static bool judge_own(struct memory *memory, const struct iteration *iteration, 
     bool expects_reads = iteration->membership == MEMBERSHIP_VOTER && iteration->access == REASON_UNKNOWN;
     bool has_written = raft_index != 0 && raft_index != memory->raft_index;
     struct disk_facts facts = {.without_quorum_ms = expects_reads ? iteration_without_quorum_ms(iteration) : 0,
-                               .others_fsync_us = memory->others_fsync_us};
+                               .others_fsync_us = memory->others_fsync_us,
+                               .port_is_closed = iteration->own.port_accepts == TRI_NO};
 
     if (!(has_written || facts.without_quorum_ms > 0 || memory->watch.report.state == DISK_STALLED) ||
         !iteration_is_due(iteration, &memory->read_at_ms, DISK_WINDOW_MS))

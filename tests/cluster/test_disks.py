@@ -1,6 +1,7 @@
 """Slow and stalled disks, made with strace's delay of fsync. Run with -s to see the write latencies."""
 import contextlib
 import json
+import signal
 import statistics
 import time
 from pathlib import Path
@@ -90,6 +91,22 @@ def test_a_stalled_member_is_named_and_does_not_count(bed, api):  # noqa: F811
         assert hook.wait(90) == 0
         wait_until(lambda: metric(leader, "fault_tolerance_voters") == 1, "the stall is over")
     bed.check(bed.pods, writer)
+
+
+@pytest.mark.slow
+def test_a_stall_lasts_while_the_metrics_time_out(bed):
+    pods = bed.grow(bed.set(3))
+    leader = leader_of(pods)
+    stalled = next(pod for pod in pods if pod is not leader)
+    with writes_to([leader]), slow_disk(stalled, STALLED_MS):
+        wait_until(lambda: metric(stalled, "disk_stalled") == 1, stalled.sidecar.tail)
+        stalled.etcd.popen.send_signal(signal.SIGSTOP)
+        time.sleep(12)  # the agent tries to read the metrics every 5 s
+        is_still_stalled = metric(stalled, "disk_stalled") == 1
+        stalled.etcd.popen.kill()
+    assert is_still_stalled
+    wait_until(lambda: metric(stalled, "disk_stalled") != 1, "an etcd that has exited is not stalled")
+    assert not [line for line in said(stalled, "disk-stalled") if "resolved" in line]
 
 
 @pytest.mark.slow

@@ -131,14 +131,27 @@ static void a_stall_needs_all_its_signs(void **state)
     }
 }
 
-static void a_stall_lasts_only_while_it_is_observed(void **state)
+static void stall_and_stop_reporting(void **state)
 {
-    (void)state;
+    set_up(state);
+    assert_int_equal(window(3, 2, 5), DISK_OK);
     facts.without_quorum_ms = 5000;
     assert_int_equal(window(0, 0, 0), DISK_STALLED);
     disk_watch_expire(&watch, facts.now_ms + DISK_KEPT_MS);
     assert_int_equal(watch.report.state, DISK_STALLED);
     facts.counters = (struct disk_counters){0};
+    assert_int_equal(window(0, 0, 0), DISK_STALLED);
+}
+
+static void a_failed_read_of_the_metrics_does_not_end_a_stall(void **state)
+{
+    stall_and_stop_reporting(state);
+    facts.without_quorum_ms = 0;
+    assert_int_equal(window(0, 0, 0), DISK_OK);
+
+    stall_and_stop_reporting(state);
+    facts.port_is_closed = true;
+    assert_int_equal(window(0, 0, 0), DISK_UNKNOWN);
     assert_int_equal(window(0, 0, 0), DISK_UNKNOWN);
 }
 
@@ -199,7 +212,7 @@ int main(void)
         TEST(few_writes_are_no_verdict),
         TEST(a_restart_of_etcd_begins_a_new_watch),
         TEST(a_stall_needs_all_its_signs),
-        TEST(a_stall_lasts_only_while_it_is_observed),
+        TEST(a_failed_read_of_the_metrics_does_not_end_a_stall),
         TEST(a_learner_is_judged_since_its_start),
         TEST(a_comparison_needs_every_other_voter),
         TEST(metrics_are_read_whole_or_not_at_all),

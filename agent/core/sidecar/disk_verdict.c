@@ -76,7 +76,10 @@ void disk_watch_read(struct disk_watch *watch, const struct disk_facts *facts)
     const struct disk_counters *now = &facts->counters;
 
     if (!member_id_is_known(now->member)) {
-        watch->report.state = state_by_latency(watch);
+        if (watch->report.state != DISK_STALLED || facts->without_quorum_ms == 0)
+            watch->report.state = state_by_latency(watch);
+        else if (facts->port_is_closed)
+            *watch = (struct disk_watch){0};
         return;
     }
     if (!is_same_process(&watch->last, now))

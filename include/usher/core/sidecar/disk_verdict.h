@@ -37,6 +37,7 @@ struct disk_facts {
     int64_t without_quorum_ms;   /* since the voter's last linearizable read; 0 for a learner, which serves none */
     int64_t election_timeout_ms; /* 0 = unknown */
     int64_t others_fsync_us;     /* disk_slowest_other(); 0 = unknown */
+    bool port_is_closed;         /* etcd's client port refuses connections */
 };
 
 enum {
@@ -51,7 +52,8 @@ enum {
     DISK_KEPT_MS = 5 * 60 * 1000,
 };
 
-/* Evaluates one read, and updates watch->report. Counters that were not read end a stall, and change nothing else. */
+/* Evaluates one read, and updates watch->report. Counters that were not read change nothing. A stall then ends only if
+ * the member serves reads again, or if its port is closed. */
 void disk_watch_read(struct disk_watch *watch, const struct disk_facts *facts);
 /* Expires a verdict that no window has confirmed for DISK_KEPT_MS. */
 void disk_watch_expire(struct disk_watch *watch, int64_t now_ms);
