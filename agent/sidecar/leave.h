@@ -12,6 +12,7 @@ struct known_pod {
     struct other_pod pod;
     int64_t gone_since_ms;  /* NOT_FOUND since then */
     struct pod_facts facts; /* for messages: the last answer that found the pod */
+    bool is_stalled;        /* by its agent's last report; kept only while etcd refuses the member list */
 };
 
 /* The pods are read in rounds. With a slow API server, a round takes several iterations. */

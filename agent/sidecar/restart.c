@@ -178,10 +178,21 @@ static void report_hold(struct leaving *leaving, const struct iteration *iterati
     }
 }
 
+static bool remember_stall(struct other_pods *others, struct member_id member, const struct agent_report *report)
+{
+    struct known_pod *known = entry_of(others, member);
+    bool is_stalled = restart_counts_as_stalled(known != NULL && known->is_stalled, report);
+
+    if (known != NULL)
+        known->is_stalled = is_stalled;
+    return is_stalled;
+}
+
 /* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last
  * seen, and our etcd's connections to them, then stand in for the list. The result is not marked as reachable, so no
  * membership change can rest on it. The caller frees it; NULL = out of memory. */
-static struct cluster_view *view_without_access(const struct iteration *iteration, struct quorum_health *out_health)
+static struct cluster_view *view_without_access(struct other_pods *others, const struct iteration *iteration,
+                                                struct quorum_health *out_health)
 {
     const struct usher *usher = iteration->usher;
     struct agent_report agents[MEMBERS_MAX];
@@ -203,7 +214,7 @@ static struct cluster_view *view_without_access(const struct iteration *iteratio
             struct peer_metrics peer =
                 survey_peer(usher->world, usher->settings->local_endpoint, view->list.members[i].id);
             signs = (struct member_signs){.has_traffic = peer.was_read && peer.shows_connected,
-                                          .is_stalled = agents[i].disk.state == DISK_STALLED};
+                                          .is_stalled = remember_stall(others, view->list.members[i].id, &agents[i])};
         }
         out_health->is_healthy[i] = member_health_judge(&signs) == MEMBER_HEALTHY;
     }
@@ -317,7 +328,6 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
 
     if (publish_termination(leaving, iteration, &leave->cluster.view->list))
         return true;
-    begin(&leaving->restart, iteration->leaving_since_ms);
     decision = decide(leaving, iteration, restart, leave);
     switch (decision.action) {
     case RESTART_HOLD:
@@ -358,10 +368,12 @@ bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iter
     struct restart_facts restart = {.leave = &leave};
     bool is_locked_out = facts->cluster.view->live != LIVE_REACHABLE && facts->cluster.view->access != REASON_UNKNOWN &&
                          iteration->own.has_quorum;
-    struct cluster_view *stand_in =
-        is_locked_out && facts->asked != LEAVE_ASKED_SIGNAL ? view_without_access(iteration, &restart.health) : NULL;
+    struct cluster_view *stand_in = NULL;
     bool is_held;
 
+    begin(&leaving->restart, iteration->leaving_since_ms);
+    if (is_locked_out && facts->asked != LEAVE_ASKED_SIGNAL)
+        stand_in = view_without_access(&leaving->restart.others, iteration, &restart.health);
     if (stand_in != NULL) {
         restart.list_is_remembered = true;
         leave.cluster.view = stand_in;

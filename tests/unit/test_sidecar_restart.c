@@ -360,18 +360,68 @@ static void the_wait_for_a_replacement_is_limited(void **state)
     assert_in_range(seconds_until_release(), 115, 120);
 }
 
-static void without_credentials_the_peer_metrics_decide(void **state)
+static void reject_the_login(void)
 {
-    (void)state;
     sidecar.usher.view = (struct cluster_view){.live = LIVE_NO_QUORUM, .access = REASON_ACCESS_LOGIN};
     sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(&fake);
     sidecar.usher.state_file.voter_count = 3;
     for (unsigned i = 0; i < 3; i++)
         sidecar.usher.state_file.voters[i].value = i + 1;
+}
+
+static void without_credentials_the_peer_metrics_decide(void **state)
+{
+    (void)state;
+    reject_the_login();
     assert_held_because("1 of 3 voters are healthy");
     fake.shows_connected = true;
     assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
     assert_int_equal(fake.moves, 0);
+}
+
+static struct agent_report third_agent;
+
+/* The second member has no agent. */
+static void read_third_agent(void *self, const struct member_list *list, struct deadline deadline,
+                             struct agent_report out[MEMBERS_MAX])
+{
+    (void)self, (void)list, (void)deadline;
+    out[2] = third_agent;
+}
+
+static void hold_for_a_stall_and_lose_its_agent(void)
+{
+    reject_the_login();
+    fake.shows_connected = true;
+    fake.members.read_reports = read_third_agent;
+    third_agent = (struct agent_report){.responded = true, .disk.state = DISK_STALLED};
+    assert_held_because("2 of 3 voters are healthy");
+    third_agent = (struct agent_report){0};
+}
+
+static void a_stall_holds_the_restart_while_its_agent_times_out(void **state)
+{
+    (void)state;
+    hold_for_a_stall_and_lose_its_agent();
+    assert_in_range(seconds_until_release(), 50, 60);
+}
+
+/* The agent of a new pod has no verdict on its disk yet. */
+static void the_replacement_of_a_stalled_pod_releases_the_restart(void **state)
+{
+    (void)state;
+    hold_for_a_stall_and_lose_its_agent();
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    third_agent.responded = true;
+    assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+}
+
+static void a_linearizable_read_overrides_the_last_report_of_a_stall(void **state)
+{
+    (void)state;
+    hold_for_a_stall_and_lose_its_agent();
+    sidecar.usher.view = fake.view;
+    assert_true(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
 }
 
 static void every_termination_is_published(void **state)
@@ -433,6 +483,9 @@ int main(void)
         TEST(a_learner_that_becomes_the_third_voter_is_waited_for),
         TEST(the_wait_for_a_replacement_is_limited),
         TEST(without_credentials_the_peer_metrics_decide),
+        TEST(a_stall_holds_the_restart_while_its_agent_times_out),
+        TEST(the_replacement_of_a_stalled_pod_releases_the_restart),
+        TEST(a_linearizable_read_overrides_the_last_report_of_a_stall),
         TEST(every_termination_is_published),
         TEST(leadership_is_transferred_first),
         TEST(leadership_is_also_transferred_outside_kubernetes),

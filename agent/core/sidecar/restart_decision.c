@@ -121,6 +121,11 @@ bool restart_awaits_replacement(const struct restart_facts *facts)
     return facts->has_lost_third_voter && !is_scaled_down && count_coming_learners(facts) == 0;
 }
 
+bool restart_counts_as_stalled(bool was_stalled, const struct agent_report *report)
+{
+    return report->responded ? report->disk.state == DISK_STALLED : was_stalled;
+}
+
 bool restart_waits_for(const struct restart_facts *facts, size_t index)
 {
     const struct member_list *list = members_of(facts);

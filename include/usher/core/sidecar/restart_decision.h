@@ -13,6 +13,7 @@
  * missing pods cannot be created while ours exists. */
 #pragma once
 
+#include "usher/core/cluster/agent_report.h"
 #include "usher/core/sidecar/leave_decision.h"
 
 /* Another member's pod, as last reported by Kubernetes (our set) or its agent (other sets). Zeroed = no report. */
@@ -60,6 +61,10 @@ struct restart_decision restart_decide(const struct restart_facts *facts);
 /* True if we are waiting for the member at `index` in the view's list. It is either a voter that is down and may
  * return, a voter whose pod terminates before ours, or a learner that must first become the third voter. */
 bool restart_waits_for(const struct restart_facts *facts, size_t index);
+
+/* True if a member counts as stalled after this request to its agent. Without a response, the previous result of the
+ * same hold stands. A member whose agent has never responded is not stalled. */
+bool restart_counts_as_stalled(bool was_stalled, const struct agent_report *report);
 
 /* Is a removed voter expected to be replaced by a pod that is not in the member list yet? */
 bool restart_awaits_replacement(const struct restart_facts *facts);
