@@ -101,6 +101,9 @@ static bool judge_own(struct memory *memory, const struct iteration *iteration, 
                                .others_fsync_us = memory->others_fsync_us,
                                .port_is_closed = iteration->own.port_accepts == TRI_NO};
 
+    /* The port of a restarting etcd may be open again before the next read is due. */
+    if (facts.port_is_closed && memory->watch.report.state == DISK_STALLED)
+        memory->read_at_ms = now_ms;
     if (!(has_written || facts.without_quorum_ms > 0 || memory->watch.report.state == DISK_STALLED) ||
         !iteration_is_due(iteration, &memory->read_at_ms, DISK_WINDOW_MS))
         return false;

@@ -1,0 +1,65 @@
+/* When the disk task ends a stall of the local member. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "fake_world.h"
+#include "scratch.h"
+#include "usher/core/sidecar/disk_verdict.h"
+#include "usher/sidecar/task.h"
+
+static struct fake_world fake;
+static struct sidecar sidecar;
+static struct disk_counters counters;
+
+static void read_counters(void *self, const char *address, struct deadline deadline, struct disk_counters *out)
+{
+    (void)self, (void)address, (void)deadline;
+    *out = counters;
+}
+
+static enum disk_state state_after(int64_t ms)
+{
+    fake.jumped_ms += ms;
+    fake_world_take(&sidecar, &task_disk);
+    return sidecar.report.status.disk.state;
+}
+
+static int set_up(void **state)
+{
+    if (scratch_make(state) != 0)
+        return -1;
+    fake_world_init(&fake, *state, 3);
+    fake.world.etcd.read_disk_counters = read_counters;
+    fake_world_sidecar(&fake, &sidecar);
+    return 0;
+}
+
+/* The new etcd opens its port at once, but may serve no metrics until it has a quorum. */
+static void a_restart_of_etcd_between_two_reads_ends_a_stall(void **state)
+{
+    (void)state;
+    counters = (struct disk_counters){.member = sidecar.iteration.id, .sees_leader = true};
+    sidecar.iteration.own.has_quorum = false;
+    sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(&fake);
+    assert_int_equal(state_after(DISK_WINDOW_MS), DISK_UNKNOWN);
+    assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
+    counters = (struct disk_counters){0};
+    assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
+
+    sidecar.iteration.own.port_accepts = TRI_NO;
+    (void)state_after(1000);
+    sidecar.iteration.own.port_accepts = TRI_YES;
+    assert_int_equal(state_after(DISK_KEPT_MS), DISK_UNKNOWN);
+}
+
+int main(void)
+{
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_restart_of_etcd_between_two_reads_ends_a_stall, set_up, scratch_remove),
+    };
+    return cmocka_run_group_tests_name("sidecar_disk", tests, NULL, NULL);
+}
