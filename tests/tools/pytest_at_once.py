@@ -9,7 +9,7 @@ class AtOnce:
     def pytest_runtest_logreport(self, report):
         if report.failed:
             why = [line[1:].strip() for line in report.longreprtext.splitlines() if line.startswith("E ")]
-            self.terminal.write_line(f"\nfailed just now: {report.nodeid} ({report.when}): {' '.join(why[:2])[:600]}")
+            self.terminal.write_line(f"\nfailed just now: {report.nodeid} ({report.when}): {' '.join(why)[:1500]}")
 
 
 @pytest.hookimpl(trylast=True)  # after the terminal reporter has come
