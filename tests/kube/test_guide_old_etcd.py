@@ -37,20 +37,19 @@ def image_3_4(etcd, folder):
 
 
 @pytest.fixture
-def machines(town, tmp_path):
+def machines(town, request):
     """Their addresses. Each hangs on the same bridge as the nodes."""
     machines = [Machine(f"vm{number}", town.folder / f"vm{number}", f"{town.cgroup}/vm{number}") for number in range(3)]
     addresses = [town.addresses.node(40 + number) for number in range(3)]
     cluster = ",".join(f"{machine.name}=http://{address}:2380" for machine, address in zip(machines, addresses))
     for number, (machine, address) in enumerate(zip(machines, addresses)):
+        request.addfinalizer(machine.remove)
         machine.power_on()
         plug_in(town.control, machine, 40 + number, town.addresses)
         machine.start("etcd", etcd_binary("3.3"), f"--name={machine.name}", f"--data-dir={machine.folder}/etcd", f"--listen-peer-urls=http://{address}:2380",
                       f"--initial-advertise-peer-urls=http://{address}:2380", f"--listen-client-urls=http://{address}:2379",
                       f"--advertise-client-urls=http://{address}:2379", f"--initial-cluster={cluster}", "--enable-v2")
-    yield addresses
-    for machine in machines:
-        machine.remove()
+    return addresses
 
 
 def put_v2(address, key, value):
