@@ -139,6 +139,7 @@ def test_how_often_it_calls(audited, release):
         print(f"{uids.get(uid, 'another')}: {len(events)} calls: " + ", ".join(f"{count} x {' '.join(call)}" for call, count in counted.items()))
     expected = {("get", "pods", pod) for pod in uids.values()} | {
         ("get", "statefulsets", "etcd"), ("get", "configmaps", "etcd-usher"), ("update", "configmaps", "etcd-usher"), ("create", "events", "")}
+    expected |= {("get", "persistentvolumeclaims", f"data-{pod}") for pod in uids.values()}  # the first pod looks for older volumes
     everything = [event for events in lives.values() for event in events]
     assert {what(event) for event in everything} <= expected
     assert not [event for event in everything if event["responseStatus"]["code"] in (401, 403)]
