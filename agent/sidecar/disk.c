@@ -94,17 +94,21 @@ static void report_verdict(struct memory *memory, const struct iteration *iterat
 /* Returns true if it has read the metrics. */
 static bool judge_own(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    uint64_t raft_index = iteration->own.answered ? iteration->usher->view.endpoints[0].raft_index : 0;
-    bool expects_reads = iteration->membership == MEMBERSHIP_VOTER && iteration->access == REASON_UNKNOWN;
+    const struct cluster_view *view = &iteration->usher->view;
+    uint64_t raft_index = iteration->own.answered ? view->endpoints[0].raft_index : 0;
+    bool is_stalled = memory->watch.report.state == DISK_STALLED;
+    /* Reads that fail for lack of access neither begin a stall nor end one. */
+    bool expects_reads =
+        iteration->membership == MEMBERSHIP_VOTER && (iteration->access == REASON_UNKNOWN || is_stalled);
     bool has_written = raft_index != 0 && raft_index != memory->raft_index;
     struct disk_facts facts = {.without_quorum_ms = expects_reads ? iteration_without_quorum_ms(iteration) : 0,
                                .others_fsync_us = memory->others_fsync_us,
-                               .port_is_closed = iteration->own.port_accepts == TRI_NO};
+                               .port_is_closed = view->endpoint_count > 0 && view->endpoints[0].reach == REACH_REFUSED};
 
     /* The port of a restarting etcd may be open again before the next read is due. */
-    if (facts.port_is_closed && memory->watch.report.state == DISK_STALLED)
+    if (facts.port_is_closed && is_stalled)
         memory->read_at_ms = now_ms;
-    if (!(has_written || facts.without_quorum_ms > 0 || memory->watch.report.state == DISK_STALLED) ||
+    if (!(has_written || facts.without_quorum_ms > 0 || is_stalled) ||
         !iteration_is_due(iteration, &memory->read_at_ms, DISK_WINDOW_MS))
         return false;
     facts.now_ms = now_ms;

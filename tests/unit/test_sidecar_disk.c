@@ -38,28 +38,62 @@ static int set_up(void **state)
     return 0;
 }
 
-/* The new etcd opens its port at once, but may serve no metrics until it has a quorum. */
-static void a_restart_of_etcd_between_two_reads_ends_a_stall(void **state)
+static void stall(void)
 {
-    (void)state;
     counters = (struct disk_counters){.member = sidecar.iteration.id, .sees_leader = true};
     sidecar.iteration.own.has_quorum = false;
     sidecar.iteration.quorum_read_at_ms = fake.world.clock.now_ms(&fake);
     assert_int_equal(state_after(DISK_WINDOW_MS), DISK_UNKNOWN);
     assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
+}
+
+static void set_local_port(enum tri accepts, enum reach reach)
+{
+    sidecar.iteration.own.port_accepts = accepts;
+    sidecar.usher.view.endpoint_count = 1;
+    sidecar.usher.view.endpoints[0].reach = reach;
+}
+
+/* The new etcd opens its port at once, but may serve no metrics until it has a quorum. */
+static void a_restart_of_etcd_between_two_reads_ends_a_stall(void **state)
+{
+    (void)state;
+    stall();
     counters = (struct disk_counters){0};
     assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
 
-    sidecar.iteration.own.port_accepts = TRI_NO;
+    set_local_port(TRI_NO, REACH_REFUSED);
     (void)state_after(1000);
-    sidecar.iteration.own.port_accepts = TRI_YES;
+    set_local_port(TRI_YES, REACH_ACCEPTS);
     assert_int_equal(state_after(DISK_KEPT_MS), DISK_UNKNOWN);
+}
+
+/* Only a refused connection proves that etcd has exited. */
+static void a_connection_timeout_does_not_end_a_stall(void **state)
+{
+    (void)state;
+    stall();
+    set_local_port(TRI_NO, REACH_TIMEOUT);
+    assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
+}
+
+static void without_a_login_a_stall_lasts_until_an_fsync_completes(void **state)
+{
+    (void)state;
+    stall();
+    sidecar.iteration.access = REASON_ACCESS_LOGIN;
+    assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
+    counters.fsyncs.count++;
+    assert_int_equal(state_after(DISK_WINDOW_MS), DISK_UNKNOWN);
+    assert_int_equal(state_after(DISK_KEPT_MS), DISK_UNKNOWN); /* an idle cluster completes no fsync either */
 }
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_restart_of_etcd_between_two_reads_ends_a_stall, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_connection_timeout_does_not_end_a_stall, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(without_a_login_a_stall_lasts_until_an_fsync_completes, set_up, scratch_remove),
     };
     return cmocka_run_group_tests_name("sidecar_disk", tests, NULL, NULL);
 }

@@ -37,7 +37,7 @@ struct disk_facts {
     int64_t without_quorum_ms;   /* since the voter's last linearizable read; 0 for a learner, which serves none */
     int64_t election_timeout_ms; /* 0 = unknown */
     int64_t others_fsync_us;     /* disk_slowest_other(); 0 = unknown */
-    bool port_is_closed;         /* etcd's client port accepts no connection */
+    bool port_is_closed;         /* etcd's client port refuses connections */
 };
 
 enum {
