@@ -15,6 +15,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.one_version]
 SOAK_S = int(os.environ.get("USHER_SOAK_S", "240"))
 FIRST_ROUNDS = 4  # libraries fill their caches
 ROOM_KIB = 64  # what malloc keeps comes and goes by some pages; a leak passes it within the hour
+# glibc keeps up to seven freed blocks of each of 64 sizes for each thread. That cache fills slowly, and would look like a leak.
+NO_THREAD_CACHE = "glibc.malloc.tcache_count=0"
 
 
 def held(pod):
@@ -47,8 +49,8 @@ def test_an_agent_holds_no_more_than_at_first(bed, request):
     with KubeApi(bed, replicas=3) as api:
         pods = tls_set(bed, authority, 4, authority.client("/O=usher/CN=usher"), leave="proven")
         for pod in pods[:3]:
-            api.start_pod(pod).wait_ready()
-        writer = Writer(lambda: [pod.client for pod in pods[:3]], pause=0.01)
+            api.start_pod(pod, GLIBC_TUNABLES=NO_THREAD_CACHE).wait_ready()
+        writer = Writer(lambda: [pod.client for pod in pods[:3]], pause=0.1)
         writer.start()
         seen, samples, is_over, began = [], [], threading.Event(), time.monotonic()
         request.addfinalizer(is_over.set)

@@ -55,7 +55,7 @@ class KubeApi:
         return {"KUBERNETES_SERVICE_HOST": self.ip, "KUBERNETES_SERVICE_PORT": str(self.server.server_port), "USHER_SERVICE_ACCOUNT_DIR": str(self.folder)}
 
     # -- what happens to pods --
-    def start_pod(self, pod):
+    def start_pod(self, pod, **sidecar_env):
         """init knows nothing of this API: it would ask for a mounted volume."""
         pod.env_extra = {}
         pod.new_life()
@@ -65,7 +65,7 @@ class KubeApi:
         self.missing.discard(pod.name)
         pod.start_etcd()
         wait_until(lambda: is_open(pod.ip), f"{pod.name}'s etcd listens")
-        pod.env_extra = self.env
+        pod.env_extra = {**self.env, **sidecar_env}
         pod.start_sidecar()
         return pod
 
