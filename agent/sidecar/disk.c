@@ -91,11 +91,16 @@ static void report_verdict(struct memory *memory, const struct iteration *iterat
                  "resolved: on average a WAL fsync takes %.1f ms", (double)memory->watch.report.fsync_us / 1000);
 }
 
+/* An unreachable port alone proves nothing: the connection may have timed out. */
+static bool has_exited(const struct iteration *iteration)
+{
+    return iteration->own.port_accepts == TRI_NO && iteration->usher->facts.etcd_runs_here != TRI_YES;
+}
+
 /* Returns true if it has read the metrics. */
 static bool judge_own(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    const struct cluster_view *view = &iteration->usher->view;
-    uint64_t raft_index = iteration->own.answered ? view->endpoints[0].raft_index : 0;
+    uint64_t raft_index = iteration->own.answered ? iteration->usher->view.endpoints[0].raft_index : 0;
     bool is_stalled = memory->watch.report.state == DISK_STALLED;
     /* Reads that fail for lack of access neither begin a stall nor end one. */
     bool expects_reads =
@@ -103,10 +108,10 @@ static bool judge_own(struct memory *memory, const struct iteration *iteration, 
     bool has_written = raft_index != 0 && raft_index != memory->raft_index;
     struct disk_facts facts = {.without_quorum_ms = expects_reads ? iteration_without_quorum_ms(iteration) : 0,
                                .others_fsync_us = memory->others_fsync_us,
-                               .port_is_closed = view->endpoint_count > 0 && view->endpoints[0].reach == REACH_REFUSED};
+                               .has_exited = has_exited(iteration)};
 
     /* The port of a restarting etcd may be open again before the next read is due. */
-    if (facts.port_is_closed && is_stalled)
+    if (facts.has_exited && is_stalled)
         memory->read_at_ms = now_ms;
     if (!(has_written || facts.without_quorum_ms > 0 || is_stalled) ||
         !iteration_is_due(iteration, &memory->read_at_ms, DISK_WINDOW_MS))

@@ -150,7 +150,7 @@ static void a_failed_read_of_the_metrics_does_not_end_a_stall(void **state)
     assert_int_equal(window(0, 0, 0), DISK_OK);
 
     stall_and_stop_reporting(state);
-    facts.port_is_closed = true;
+    facts.has_exited = true;
     assert_int_equal(window(0, 0, 0), DISK_UNKNOWN);
     assert_int_equal(window(0, 0, 0), DISK_UNKNOWN);
 }

@@ -47,11 +47,10 @@ static void stall(void)
     assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
 }
 
-static void set_local_port(enum tri accepts, enum reach reach)
+static void set_local_etcd(enum tri accepts, enum tri holds_lock)
 {
     sidecar.iteration.own.port_accepts = accepts;
-    sidecar.usher.view.endpoint_count = 1;
-    sidecar.usher.view.endpoints[0].reach = reach;
+    sidecar.usher.facts.etcd_runs_here = holds_lock;
 }
 
 /* The new etcd opens its port at once, but may serve no metrics until it has a quorum. */
@@ -62,22 +61,21 @@ static void a_restart_of_etcd_between_two_reads_ends_a_stall(void **state)
     counters = (struct disk_counters){0};
     assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
 
-    set_local_port(TRI_NO, REACH_REFUSED);
+    set_local_etcd(TRI_NO, TRI_NO);
     (void)state_after(1000);
-    set_local_port(TRI_YES, REACH_ACCEPTS);
+    set_local_etcd(TRI_YES, TRI_YES);
     assert_int_equal(state_after(DISK_KEPT_MS), DISK_UNKNOWN);
 }
 
-/* Only a refused connection proves that etcd has exited. */
 static void a_connection_timeout_does_not_end_a_stall(void **state)
 {
     (void)state;
     stall();
-    set_local_port(TRI_NO, REACH_TIMEOUT);
+    set_local_etcd(TRI_NO, TRI_YES);
     assert_int_equal(state_after(DISK_WINDOW_MS), DISK_STALLED);
 }
 
-static void without_a_login_a_stall_lasts_until_an_fsync_completes(void **state)
+static void a_rejected_login_neither_ends_nor_begins_a_stall(void **state)
 {
     (void)state;
     stall();
@@ -93,7 +91,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_restart_of_etcd_between_two_reads_ends_a_stall, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(a_connection_timeout_does_not_end_a_stall, set_up, scratch_remove),
-        cmocka_unit_test_setup_teardown(without_a_login_a_stall_lasts_until_an_fsync_completes, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_rejected_login_neither_ends_nor_begins_a_stall, set_up, scratch_remove),
     };
     return cmocka_run_group_tests_name("sidecar_disk", tests, NULL, NULL);
 }

@@ -78,7 +78,7 @@ void disk_watch_read(struct disk_watch *watch, const struct disk_facts *facts)
     if (!member_id_is_known(now->member)) {
         if (watch->report.state != DISK_STALLED || facts->without_quorum_ms == 0)
             watch->report.state = state_by_latency(watch);
-        else if (facts->port_is_closed)
+        else if (facts->has_exited)
             *watch = (struct disk_watch){0};
         return;
     }

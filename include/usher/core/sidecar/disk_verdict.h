@@ -37,7 +37,7 @@ struct disk_facts {
     int64_t without_quorum_ms;   /* since the voter's last linearizable read; 0 for a learner, which serves none */
     int64_t election_timeout_ms; /* 0 = unknown */
     int64_t others_fsync_us;     /* disk_slowest_other(); 0 = unknown */
-    bool port_is_closed;         /* etcd's client port refuses connections */
+    bool has_exited;             /* etcd accepts no connection, and is not seen to hold its data */
 };
 
 enum {
@@ -53,7 +53,7 @@ enum {
 };
 
 /* Evaluates one read, and updates watch->report. Counters that were not read change nothing. A stall then ends only if
- * the member serves reads again, or if its port is closed. */
+ * the member serves reads again, or if etcd has exited. */
 void disk_watch_read(struct disk_watch *watch, const struct disk_facts *facts);
 /* Expires a verdict that no window has confirmed for DISK_KEPT_MS. */
 void disk_watch_expire(struct disk_watch *watch, int64_t now_ms);
