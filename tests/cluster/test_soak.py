@@ -1,6 +1,7 @@
 """A long life: members join and leave, the Kubernetes API fails, certificates change. What an agent holds after many such rounds is what it held after the
 first ones. USHER_SOAK_S says how long; `make check` takes 55 minutes."""
 import os
+import statistics
 import threading
 import time
 from pathlib import Path
@@ -76,6 +77,8 @@ def test_an_agent_holds_no_more_than_at_first(bed, request):
         step = max(1, len(seen) // 30)
         course = "\n".join(str(least(seen[first:first + step])) for first in range(0, len(seen), step))
         assert len(at_first) == len(at_last) == 3, "the sampling has failed"
-        for (files, memory), (files_now, memory_now) in zip(at_first, at_last):
+        usual_files = [statistics.median(files for files, _ in of_one) for of_one in zip(*seen[FIRST_ROUNDS:FIRST_ROUNDS + third])]
+        # The first minimum of open files is no measure: a sample may fall between the end of a connection and the start of the next.
+        for files, (_, memory), (files_now, memory_now) in zip(usual_files, at_first, at_last):
             assert files_now <= files and memory_now <= memory * 1.01 + ROOM_KIB, f"in the course of time:\n{course}"
         bed.check(pods[:3], writer)
