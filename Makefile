@@ -186,6 +186,11 @@ $(BUILD)/cluster/%: $(BUILD)/tests/cluster/%.o $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
 
+$(BUILD)/cluster/heap_report.so: tests/cluster/heap_report.c
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) -fPIC -shared -pthread $< -o $@
+
 $(BUILD)/sample-metrics: $(BUILD)/tests/tools/sample_metrics.o $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
