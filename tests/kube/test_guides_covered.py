@@ -55,6 +55,14 @@ def test_each_command_is_run(name):
     assert not guide.strays, f"commands outside of ```sh: {guide.strays}"
 
 
+def test_each_block_that_a_test_runs_exists():
+    """A slow test would otherwise be the first to notice that a guide has renamed a block."""
+    blocks = {block.where for name in (*guides.ALL, *guides.BY_MACHINES) for block in guides.Guide(name).blocks}
+    named = {(path.name, where) for path in Path(__file__).parents[1].rglob("*.py") if path != Path(__file__)
+             for where in re.findall(r'\bwalk\.run\("([^"]+)"[,)]', path.read_text(encoding="utf-8"))}
+    assert named and not [(file, where) for file, where in named if where not in blocks]
+
+
 @pytest.mark.parametrize("name", [name for name in guides.ALL if name.startswith("docs/")])
 def test_each_word_to_fill_in_is_explained(name):
     guide = guides.Guide(name)

@@ -19,7 +19,7 @@ from lab.machine import command
 from release import Release, call
 from test_guide_migration import voters
 from test_guide_plugin import Person
-from test_guide_three_lines import GUIDE, Terminal, counted
+from test_guide_three_lines import GUIDE, Terminal, counted, install_target
 
 pytestmark = pytest.mark.slow
 SPACE = "db"
@@ -79,7 +79,8 @@ def test_restarts_and_a_lost_node_during_the_pause(sides):
     person, west, east = sides
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
     writer = east.write([west])
-    walk.run("Migrate with the plugin")
+    install_target(walk)
+    walk.run("Migrate with the plugin / Start the migration")
     keep_names = re.search(r"stays on: kubectl usher (names .* --keep)", walk.said)[1]
 
     # Without the plugin, one restart cuts a member off from the other side. Both kinds of `status` name the remedy.
