@@ -281,13 +281,13 @@ def lose_all_volumes(release):
     release.lab.wait(lambda: not claims(release), "all claims are gone", 60)
 
 
-def waits_for_permit(release, cluster, seconds=15):
-    """Nobody founds, and each pod says what a person would have to type."""
-    release.lab.wait(lambda: len(release.pods()) == 3 and all(f"forget={cluster}" in release.log(pod) for pod in release.pods()),
-                     lambda: "all pods say forget=: " + release.log("etcd-0"), 120)
+def all_wait_and_say(release, text, seconds=15):
+    """No pod bootstraps a cluster. Each has the text in its log and in its status."""
+    release.lab.wait(lambda: len(release.pods()) == 3 and all(text in release.log(pod) for pod in release.pods()),
+                     lambda: f"all pods say {text}: " + release.log("etcd-0"), 120)
     release.stays(lambda: not release.ready() and not release.serving(), "nobody serves", seconds)
     for pod in release.pods():
-        release.lab.wait(lambda pod=pod: f"forget={cluster}" in release.kubectl("exec", pod, "-c", "usher", "--", "etcd-usher", "status", check=False),
+        release.lab.wait(lambda pod=pod: text in release.kubectl("exec", pod, "-c", "usher", "--", "etcd-usher", "status", check=False),
                          f"{pod}'s status says so, too", 60, 1)
 
 
@@ -355,7 +355,7 @@ def test_uninstall_delete_volumes_and_reinstall(release):
     uninstall(release)
     lose_all_volumes(release)
     notes = release.helm("install", 3)
-    waits_for_permit(release, old)
+    all_wait_and_say(release, f"forget={old}")
     told = next(line.strip() for line in notes.splitlines() if "patch configmap" in line)
     assert "CLUSTER_ID" in told
     subprocess.run(told.replace("CLUSTER_ID", old), shell=True, check=True, env=release.lab.env(), timeout=60)
@@ -378,7 +378,9 @@ def test_an_emptied_set_record(release):
     uninstall(release)
     lose_all_volumes(release)
     release.helm("install", 3)
-    waits_for_permit(release, old)
+    all_wait_and_say(release, f"names cluster {old}")
+    # An emptied record does not show that all volumes are lost, so the agent does not offer the permit. It accepts it.
+    assert f"forget={old}" not in release.log("etcd-0")
     release.kubectl("patch", "configmap", "etcd-usher", "--type=merge", "-p", json.dumps({"data": {"permit": f"forget={old}"}}))
     release.check(3)
     assert release.record()["data"]["cluster-id"] != old
