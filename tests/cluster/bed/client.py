@@ -11,6 +11,8 @@ HEADERS = {}  # added to each request: a token, where etcd's auth is on
 HEADERS_OF = {}  # the same for one address alone, instead: members of 3.4 and later ones take no token of each other
 ROOT_PASSWORD = []  # at most one: with it, a request that lacks a valid token logs in as root at that member, and is repeated
 TLS = []  # at most one ssl.SSLContext: members that speak TLS are asked with it
+# A request without a token and without an Accept header runs as the common name of etcd's own certificate, which is no user.
+NO_SUCH_USER = "user name not found"
 # Between two writes. At the full rate one client and its cluster take half a processor: too much where many run side by side against the clock.
 PAUSE_S = 0.04 if IS_SAMPLE else 0.005
 
@@ -21,7 +23,7 @@ def call(address, path, body=None, timeout=5.0):
         return post(address, path, body, timeout)
     except RuntimeError as error:
         if not ROOT_PASSWORD or not any(text in str(error) for text in ("invalid auth token", "user name is empty", "permission denied",
-                                                                        "revision of auth store is old")):
+                                                                        "revision of auth store is old", NO_SUCH_USER)):
             raise
     HEADERS_OF.pop(address, None)
     HEADERS_OF[address] = {"Authorization": post(address, "/v3/auth/authenticate", {"name": "root", "password": ROOT_PASSWORD[0]}, timeout)["token"]}
