@@ -21,6 +21,14 @@ spec:
       enableServiceLinks: false
       # Time to leave the cluster (60 s) and to stop etcd.
       terminationGracePeriodSeconds: 300
+      # The scheduler applies neither of the spread constraints to a node without a zone label.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector: {matchLabels: {app: etcd}}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname

@@ -630,3 +630,15 @@ def test_another_site_reaches_the_agents():
     service = next(item for item in found if item["kind"] == "Service" and item["metadata"]["name"] == "etcd-0")
     rule = next(rule for rule in charts.only(found, "NetworkPolicy")["spec"]["ingress"] if "ipBlock" in rule.get("from", [{}])[0])
     assert {port["port"] for port in service["spec"]["ports"]} == {port["port"] for port in rule["ports"]} == {2379, 2380, 2383}
+
+
+@pytest.mark.parametrize("value, kinds", [
+    ('affinity={"nodeAffinity":{}}', {"nodeAffinity", "podAntiAffinity"}),
+    ('topologySpreadConstraints=[{"maxSkew":1,"topologyKey":"rack","whenUnsatisfiable":"DoNotSchedule"}]', set()),
+])
+def test_the_default_anti_affinity_is_added_unless_the_user_spreads_the_pods(value, kinds):
+    assert set(charts.pod_of(charts.objects("--set-json", value)).get("affinity", {})) == kinds
+
+
+def test_an_empty_anti_affinity_turns_the_default_off():
+    assert charts.pod_of(charts.objects("--set-json", 'affinity={"podAntiAffinity":{}}'))["affinity"] == {"podAntiAffinity": {}}

@@ -166,6 +166,17 @@ def power_on(lab, number):
     lab.control.run("ip", "neighbour", "flush", "dev", "br0")
 
 
+@pytest.mark.slow
+def test_members_spread_over_unequally_loaded_nodes_without_zones(request, nodes):
+    """The scheduler prefers idle nodes. The ballast only reserves resources, and never starts."""
+    container = {"name": "ballast", "image": "ballast", "imagePullPolicy": "Never", "resources": {"requests": {"cpu": "1", "memory": "2Gi"}}}
+    nodes.kubectl("create", "-n", "default", "-f", "-", input=json.dumps({
+        "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "ballast"}, "spec": {"nodeName": "n3", "containers": [container]}}))
+    request.addfinalizer(lambda: nodes.kubectl("delete", "-n", "default", "pod", "ballast", "--force"))
+    _, places = request.getfixturevalue("spread")
+    assert 3 in places.values()
+
+
 def test_two_of_three_nodes_lose_power(spread):
     """No quorum for that time; then the same members go on, on the same nodes."""
     release, places = spread

@@ -199,6 +199,17 @@ spec:
       # Service links would set ETCD_... variables, which etcd reads as its configuration.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 300
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: etcd
+                  app.kubernetes.io/instance: etcd
+                  app.kubernetes.io/name: etcd
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
