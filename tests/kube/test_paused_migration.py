@@ -94,7 +94,8 @@ def test_restarts_and_a_lost_node_during_the_pause(sides):
         west.wait_ready(3).wait_serving([east])
         for pod in ("etcd-1", "etcd-0"):
             restart(west, pod, east)
-        east.roll()
+        for pod in sorted(east.pods(), reverse=True):  # the target's update strategy is OnDelete
+            restart(east, pod, west)
         east.check(3, others=[west.wait_ready(3)])
 
     nodes = [pod["spec"]["nodeName"] for pod in east.pods().values()]
