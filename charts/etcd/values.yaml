@@ -254,7 +254,7 @@ priorityClassName: ""
 nodeSelector: {}
 # Tolerations of the pods
 tolerations: []
-# Affinity of the pods. Without a `podAntiAffinity` here and without `topologySpreadConstraints`, they prefer separate nodes
+# Affinity of the pods. The chart adds a preference for separate nodes, unless you set `podAntiAffinity` or `topologySpreadConstraints`
 affinity: {}
 # Replaces the default constraints, which spread the pods over nodes and zones where possible
 topologySpreadConstraints: []

@@ -642,3 +642,7 @@ def test_the_default_anti_affinity_is_added_unless_the_user_spreads_the_pods(val
 
 def test_an_empty_anti_affinity_turns_the_default_off():
     assert charts.pod_of(charts.objects("--set-json", 'affinity={"podAntiAffinity":{}}'))["affinity"] == {"podAntiAffinity": {}}
+
+
+def test_an_affinity_that_renders_to_invalid_yaml_is_refused():
+    assert "affinity is not valid YAML" in charts.refusal("--set-json", 'affinity={"nodeAffinity":"{{ printf `%c` 39 }} x"}')

@@ -74,6 +74,9 @@ spec:
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- $affinity := tpl (toYaml (.Values.affinity | default dict)) . | fromYaml }}
+      {{- with $affinity.Error }}
+      {{- fail (printf "affinity is not valid YAML once its templates are rendered: %s" .) }}
+      {{- end }}
       {{- if not (or .Values.topologySpreadConstraints (hasKey $affinity "podAntiAffinity")) }}
       {{- /* The scheduler applies neither of the default constraints below to a node without a zone label. */}}
       {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "etcd.selector" . | fromYaml)) }}
