@@ -30,4 +30,4 @@ def test_a_full_database(lab, namespace):
     lab.wait(lambda: not has_alarm(address), "the alarm is taken off", 240)
     assert all(int(call(other, "/v3/maintenance/status")["dbSize"]) < QUOTA / 2 for other in release.addresses())
     overwrite(address, 0)
-    assert release.events("RoomMade")
+    lab.wait(lambda: release.events("RoomMade"), "the event RoomMade", 30)
