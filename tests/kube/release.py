@@ -107,6 +107,10 @@ class Release:
     def leaving(self):
         return [name for name, pod in self.pods().items() if "deletionTimestamp" in pod["metadata"]]
 
+    def ends(self):
+        """Whether no pod remains, apart from terminating ones, which it waits for. The plugin can exit while its last pods terminate."""
+        return all("deletionTimestamp" in pod["metadata"] for pod in self.pods().values()) and bool(self.wait_ready(0))
+
     def stays(self, condition, what, seconds):
         """Nothing else happens for so long."""
         until = time.monotonic() + seconds

@@ -109,7 +109,7 @@ class Scenario:
         target.check(3)
         self.check_clients()
         writes = self.expected_writes()
-        assert not source.pods() and cluster_id(target) == old and not lost_writes(target, writes) and self.watcher.compactions == 0
+        assert source.ends() and cluster_id(target) == old and not lost_writes(target, writes) and self.watcher.compactions == 0
         self.figures.append(f"migration: longest gap {max(b.at - a.at for a, b in zip(writes, writes[1:])):.1f} s, 0 of {len(writes)} writes lost")
 
     def restore(self, step, command):

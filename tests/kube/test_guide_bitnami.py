@@ -45,7 +45,7 @@ def test_the_guide(town, walk):
     assert voters(old) == 6
     walk.run("Migrate / Redirect the Service")
     new.check(3, writer)
-    assert not old.pods() and writer.longest_gap < 10
+    assert old.ends() and writer.longest_gap < 10
     wanted = {pod["status"]["podIP"] for pod in new.pods().values()}
     town.wait(lambda: addresses(old) == wanted, f"the Service db-etcd leads to {wanted}", 30)
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
@@ -68,7 +68,7 @@ def test_with_a_password(town, walk):
     assert done.returncode == 0 and "pass word" not in done.stdout + done.stderr
     new = Release(town, old.namespace)
     said = new.kubectl("exec", "etcd-0", "-c", "etcd", "--", "etcdctl", "--user=root:pass word", "get", "key", "--print-value-only")
-    assert said.strip() == "value" and len(new.ready()) == 3 and not old.pods()
+    assert said.strip() == "value" and len(new.ready()) == 3 and old.ends()
 
 
 @pytest.mark.slow

@@ -135,5 +135,5 @@ def test_one_command(town, tmp_path):
     assert done.returncode == 0, done.stdout
     writer.stop()
     assert "all voters hold the same keys" in done.stdout and set(writer.acknowledged) <= read_keys(new.addresses()[0])
-    assert not old.pods() and len(new.members()) == len(new.ready()) == 3 and (tmp_path / "before.db").stat().st_size > 10000
+    assert old.ends() and len(new.members()) == len(new.ready()) == 3 and (tmp_path / "before.db").stat().st_size > 10000
     print(f"{len(writer.acknowledged)} writes acknowledged, none lost, {writer.failures} refused, longest gap {writer.longest_gap:.1f} s")

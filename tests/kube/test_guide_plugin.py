@@ -111,7 +111,7 @@ def test_from_a_set_without_usher(sides):
     code, said = person.types(*move)
     assert code == 0, said
     east.check(3, writer)
-    assert not west.pods() and (person.folder / "before.db").stat().st_size > 10000
+    assert west.ends() and (person.folder / "before.db").stat().st_size > 10000
     assert person.types(*move)[0] == 0
     print(f"the last run took {time.monotonic() - began:.0f} s; {len(writer.acknowledged)} writes, {writer.failures} failed, "
           f"longest gap {writer.longest_gap:.1f} s")
@@ -203,7 +203,7 @@ def test_the_guide(sides):
     assert code == 0 and "The migration is paused" in said, said  # nobody is there to be asked
     assert voters(west) == 6
     walk.run("Migrate with the plugin / Finish the migration")
-    assert voters(east) == 3 and not west.pods()
+    assert voters(east) == 3 and west.ends()
     walk.run("Roll back")
     assert voters(west) == 3
     west.check(3, writer)

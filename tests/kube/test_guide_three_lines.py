@@ -55,7 +55,7 @@ def install_target(walk):
 
 def counted(writer, east, west):
     east.check(3, writer)
-    assert not west.pods() and not ours(east) and not ours(west)
+    assert west.ends() and not ours(east) and not ours(west)
     assert writer.longest_gap < 30
     print(f"{len(writer.acknowledged)} writes acknowledged, none of them lost, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
 
@@ -203,7 +203,7 @@ def test_a_release_goes_and_comes_back(sides):
     walk.run("Migrate with the plugin / Start the migration")
     assert "--quota-backend-bytes=4294967296" in east.pods()["etcd-b-0"]["spec"]["containers"][0]["command"]
     walk.run("Migrate with the plugin / Finish the migration")
-    assert not west.pods() and voters(east) == 3 and not ours(east)
+    assert west.ends() and voters(east) == 3 and not ours(east)
     said = east.kubectl("exec", "etcd-b-0", "-c", "etcd", "--", "etcdctl", "--endpoints=http://etcd:2379", "endpoint", "health")
     assert "is healthy" in said
     walk.run("Roll back")

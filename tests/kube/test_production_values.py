@@ -32,7 +32,7 @@ def test_migration_and_restore(labs, tmp_path):
     source.type("helm --kube-context east install etcd charts/etcd -f east.yaml")
     source.type("kubectl usher migrate --from west --to east --clients=moved --yes")
     east.check(3, writer)
-    assert not west.pods()
+    assert west.ends()
     print(f"FIGURES migration: {len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
 
     source.type("helm --kube-context east upgrade etcd charts/etcd -f east.yaml --set-json 'join.endpoints=[]' --set-json 'networkPolicy.peerFrom=[]'")

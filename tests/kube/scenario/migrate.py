@@ -16,7 +16,7 @@ def migrate(scenario):
     scenario.member_ids = target.ids()
     scenario.ledger.switch_to(target.addresses_now())
     target.run(f"kubectl usher migrate {sites} --clients=moved")
-    assert not source.pods(), f"the source still runs the members {list(source.pods())}"
+    assert source.ends(), f"the source still runs the members {list(source.pods())}"
     scenario.site = target
 
     del target.values["join"], target.values["networkPolicy"]["peerFrom"]
