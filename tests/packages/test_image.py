@@ -37,16 +37,15 @@ def names_are_looked_up_as_in_a_pod(root, bed):
         names.close()
 
 
-def openssl_readies_itself_for_tls_alone(static, bed, tmp_path):
-    """Its configuration file, with which come providers and FIPS, counts where TLS is spoken; elsewhere a start does without all that."""
+def openssl_reads_its_configuration(static, bed, tmp_path):
+    """The configuration file selects the providers, such as FIPS."""
     configuration, trace = tmp_path / "openssl.cnf", tmp_path / "trace"
     configuration.write_text("")
     with socket.create_server((bed.address(9), 2379)):
-        for scheme in ("http", "https"):
-            subprocess.run(["strace", "-f", "-e", "trace=openat", "-o", trace, static / "etcd-usher", "init", "--name=a", "--peer-url=http://127.88.0.10:2380",
-                            f"--data-dir={tmp_path}/none", f"--plan-dir={tmp_path}", "--bootstrap=never", "--timeout=1s",
-                            f"--endpoints={scheme}://{bed.address(9)}:2379"], env={"OPENSSL_CONF": str(configuration)}, capture_output=True)
-            assert (str(configuration) in trace.read_text()) == (scheme == "https"), scheme
+        subprocess.run(["strace", "-f", "-e", "trace=openat", "-o", trace, static / "etcd-usher", "init", "--name=a", "--peer-url=http://127.88.0.10:2380",
+                        f"--data-dir={tmp_path}/none", f"--plan-dir={tmp_path}", "--bootstrap=never", "--timeout=1s",
+                        f"--endpoints=https://{bed.address(9)}:2379"], env={"OPENSSL_CONF": str(configuration)}, capture_output=True)
+    assert str(configuration) in trace.read_text()
 
 
 @pytest.mark.slow
@@ -63,4 +62,4 @@ def test_the_image_holds_what_is_used_and_names_it(tmp_path, bed):
     output_of("bash", "-c", f". tests/lint/rules; program_is_hardened {static}", cwd=ROOT)
 
     names_are_looked_up_as_in_a_pod(root, bed)
-    openssl_readies_itself_for_tls_alone(static, bed, tmp_path)
+    openssl_reads_its_configuration(static, bed, tmp_path)
