@@ -22,9 +22,10 @@ CASES = {
 
 
 def real_start_runs(pod, command, variables):
-    etcd = Process([*command, f"--initial-cluster={pod.name}={pod.peer}"], pod.folder / "etcd.log", variables)
+    etcd = Process([*command, "--logger=zap", f"--initial-cluster={pod.name}={pod.peer}"], pod.folder / "etcd.log", variables)
     try:
-        wait_until(lambda: not etcd.is_running or "serving " in etcd.log.read_text(), etcd.tail)
+        # etcd logs this after it has opened its last listener.
+        wait_until(lambda: not etcd.is_running or "now serving peer/client/metrics" in etcd.log.read_text(), etcd.tail)
         return etcd.is_running
     finally:
         etcd.kill()
