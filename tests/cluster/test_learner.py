@@ -259,8 +259,9 @@ def test_a_learner_that_never_started_is_reported_by_voters(bed):
     line, = said(pods[0], "blocks new members")
     words = re.search(rf"learner {blocker:x} \(etcd-1, {pods[1].peer}\) was added but never started, seen for (\d+) s", line)
     assert words and int(words[1]) >= STALLED_AFTER, line
+    wait_until(lambda: status(pods[2], "waiting")["seconds"] > STALLED_AFTER - 10, "the joiner counts how long it has waited", limit=STALLED_AFTER)
     waiting = status(pods[2], "waiting")
-    assert waiting["reason"] == "learner-before-us" and f"learner {blocker:x} (etcd-1" in waiting["text"] and waiting["seconds"] > STALLED_AFTER - 10, waiting
+    assert waiting["reason"] == "learner-before-us" and f"learner {blocker:x} (etcd-1" in waiting["text"], waiting
     measured = metrics(pods[2])
     assert measured['etcd_usher_waiting{reason="learner-before-us"}'] == 1 and measured["etcd_usher_waiting_seconds"] > STALLED_AFTER - 10
     assert measured[f'etcd_usher_other_learner_seconds{{member="{blocker:x}",started="false"}}'] > STALLED_AFTER - 10
