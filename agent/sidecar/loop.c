@@ -223,16 +223,6 @@ static void rerun_task(struct sidecar *sidecar, int64_t polled_at_ms)
     sidecar->rerun_at_ms = 0;
 }
 
-/* Publishes early, so that readiness does not wait for the remaining tasks. */
-static void publish_when_serving(struct sidecar *sidecar)
-{
-    bool serves = iteration_is_serving_voter(&sidecar->iteration);
-
-    if (serves && !sidecar->was_serving)
-        publish(sidecar);
-    sidecar->was_serving = serves;
-}
-
 static void run_iteration(struct sidecar *sidecar)
 {
     const struct world *world = sidecar->usher.world;
@@ -251,7 +241,8 @@ static void run_iteration(struct sidecar *sidecar)
     if (sidecar->iteration.asked == LEAVE_NOT_ASKED) {
         run_tasks(sidecar, UNLESS_ASKED);
         rerun_task(sidecar, polled_at_ms);
-        publish_when_serving(sidecar);
+        if (iteration_is_serving_voter(&sidecar->iteration)) /* readiness must not wait for the remaining tasks */
+            publish(sidecar);
         if (!sidecar->poll.local_is_enough) /* otherwise the next iteration is urgent */
             run_time_boxed_tasks(sidecar);
     }

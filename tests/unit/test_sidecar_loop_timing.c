@@ -18,30 +18,34 @@ enum { ITERATIONS = 12 };
 static struct fake_world fake;
 static struct sidecar sidecar;
 static struct published_status last;
-static unsigned published, unready, polls_until_promotion;
+static unsigned iterations, unready, polls_until_promotion;
+static int64_t oldest_read_ms;
 
 /* The previous status is at its oldest right before the next one is published. */
 static void publish(void *self, const struct sidecar *source)
 {
     (void)self;
-    if (published >= 3 && probe_judge(&last.health, PROBE_READY, monotonic_ms()) != 0)
-        unready++;
+    if (iterations >= 3) {
+        int64_t age_ms = monotonic_ms() - last.health.quorum_read_at_ms;
+        unready += probe_judge(&last.health, PROBE_READY, monotonic_ms()) != 0;
+        oldest_read_ms = age_ms > oldest_read_ms ? age_ms : oldest_read_ms;
+    }
     if (fake.promotions > 0 && polls_until_promotion == 0)
         polls_until_promotion = fake.polls;
     publish_fill(source, &last);
-    published++;
 }
 
 static bool take_poke(void *self)
 {
     (void)self;
+    iterations++;
     return true;
 }
 
 static bool stops_after_some_iterations(void *self)
 {
     (void)self;
-    return published > ITERATIONS;
+    return iterations > ITERATIONS;
 }
 
 /* Nothing interrupts the wait, so the whole pause elapses. */
@@ -63,7 +67,7 @@ static int set_up(void **state)
     sidecar.publish = publish;
     sidecar.take_poke = take_poke;
     sidecar.iteration.leave_limit_ms = 0;
-    published = unready = polls_until_promotion = 0;
+    iterations = unready = polls_until_promotion = 0;
     return 0;
 }
 
@@ -71,7 +75,7 @@ static void run_iterations(void)
 {
     struct usher_error err = {0};
     assert_int_equal(sidecar_run(&sidecar, &err), USHER_EXIT_DONE);
-    assert_true(published > ITERATIONS);
+    assert_true(iterations > ITERATIONS);
 }
 
 /* A voter is ready once the other voters are known to reach it. That is not checked again. */
@@ -82,7 +86,8 @@ static void get_ready(void)
     assert_true(sidecar.report.is_reached);
     fake.shows_connected = false;
     sidecar.iteration.is_stopping = false;
-    published = unready = fake.status_calls = 0;
+    iterations = unready = fake.status_calls = 0;
+    oldest_read_ms = 0;
 }
 
 /* OrderedReady after a full outage: one pod of three exists, and packets to the others are dropped. */
@@ -168,6 +173,25 @@ static void unresponsive_members_do_not_make_a_voter_unready(void **state)
     assert_true(fake.status_calls >= ITERATIONS / 2);
 }
 
+static bool take_poke_and_toggle_silence(void *self)
+{
+    fake.others_are_silent = !fake.others_are_silent;
+    return take_poke(self);
+}
+
+/* The worst case is a task that blocks after a whole pause. A busy node needs room beyond that. */
+static void a_blocked_task_does_not_delay_the_latest_read(void **state)
+{
+    (void)state;
+    get_ready();
+    sidecar.take_poke = take_poke_and_toggle_silence;
+    fake.settings.promotes_orphans = true;
+    fake.settings.orphan_after_ms = 0;
+    fake.view.list.members[2].is_learner = true;
+    run_iterations();
+    assert_in_range(oldest_read_ms, 1000, HEALTH_QUORUM_READ_MS - 1000);
+}
+
 /* A full poll takes several round trips, and a progress check only one. Our learner's progress is checked until its
  * promotion, using the result of the first poll. */
 static void a_learner_is_promoted_after_one_full_poll(void **state)
@@ -236,6 +260,7 @@ int main(void)
                                               TEST(pods_that_are_not_voters_do_not_count_as_created_peers),
                                               TEST(the_local_member_list_shows_missing_voters),
                                               TEST(unresponsive_members_do_not_make_a_voter_unready),
+                                              TEST(a_blocked_task_does_not_delay_the_latest_read),
                                               TEST(a_learner_is_promoted_after_one_full_poll),
                                               TEST(a_restart_is_quick_if_nothing_depends_on_etcds_exit)};
     fake_world_stop_clock();

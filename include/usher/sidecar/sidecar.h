@@ -45,7 +45,6 @@ struct sidecar {
     int64_t again_in_ms; /* delay until the next iteration; 0 = no task has requested one */
     size_t rerun_task;   /* the task that runs again without a new poll */
     int64_t rerun_at_ms; /* when it does; 0 = no such task */
-    bool was_serving;    /* our member was a voter with a quorum in the last iteration */
 
     struct leave_channel channel;
     void (*publish)(void *self, const struct sidecar *sidecar);
