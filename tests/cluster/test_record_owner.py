@@ -8,6 +8,7 @@ import time
 
 import pytest
 import yaml
+from bed.bed import unless_refused
 from bed.client import read_keys
 from bed.everyday import DeletableSet, EverydayKubectl, install_fixture, members  # noqa: F401
 from bed.process import wait_until
@@ -273,7 +274,8 @@ def test_data_starts_although_another_clusters_record_was_applied(bed, install):
     west.api.write_record(dict(other.record))
     west.lose_nodes(pods[2])
     west.return_nodes(pods[2])
-    wait_until(lambda: "ForeignRecord" in west.api.events, "etcd runs, and its sidecar warns")
-    assert members(pods[2]) == before and len(members(other.pods[0])) == 1
+    wait_until(lambda: "ForeignRecord" in west.api.events, "a sidecar warns")
+    assert wait_until(lambda: unless_refused(lambda: members(pods[2])), "the restarted etcd serves") == before
+    assert len(members(other.pods[0])) == 1
     west.api.write_record({})
     await_owner(west.wait_ready())
