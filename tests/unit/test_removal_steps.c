@@ -77,6 +77,16 @@ static void higher_stay(struct fixture *f) { f->set.start = 2, we_are(f, 1), f->
 static void we_lead(struct fixture *f) { f->leave.cluster.leader = f->leave.cluster.ours; }
 static void leader_leaves(struct fixture *f) { f->leave.cluster.leader.value = 4; }
 static void leader_leaves_later(struct fixture *f) { leader_leaves(f), f->set.is_ordered = true; }
+static void four_to_one(struct fixture *f) { set_voters(f, 4), f->set.replicas = 1, we_are(f, 1), f->waited_ms = 9000; }
+static void behind_drained(struct fixture *f) { four_to_one(f), f->view.endpoints[3].state = ENDPOINT_UNREACHABLE; }
+static void next_to_drained(struct fixture *f) { behind_drained(f), we_are(f, 2); }
+static void behind_drained_learner(struct fixture *f) { behind_drained(f), f->view.list.members[3].is_learner = true; }
+static void behind_drained_at_deadline(struct fixture *f) { behind_drained(f), f->leave.is_deadline_over = true; }
+static void behind_drained_in_order(struct fixture *f) { behind_drained(f), f->set.is_ordered = true; }
+static void behind_drained_and_down(struct fixture *f) { behind_drained(f), f->leave.cluster.health.is_healthy[1] = 0; }
+static void learner_behind_drained(struct fixture *f) { behind_drained(f), f->view.list.members[1].is_learner = true; }
+static void stuck_and_one_down(struct fixture *f) { first_is_stuck(f), f->leave.cluster.health.is_healthy[1] = false; }
+static void four_to_none(struct fixture *f) { four_to_one(f), f->set.replicas = 0, we_are(f, 0); }
 
 static const struct {
     const char *name;
@@ -96,6 +106,16 @@ static const struct {
     {"higher ordinals that stay are not waited for", higher_stay, false},
     {"a scaled-down leader transfers the leadership first", leader_leaves, true},
     {"with OrderedReady it terminates after us", leader_leaves_later, false},
+    {"all voters are healthy, so any of them may be overtaken", four_to_one, false},
+    {"with the one ahead, our removal would leave a drained member and one other", behind_drained, true},
+    {"only the drained member is ahead", next_to_drained, false},
+    {"a learner does not count towards the quorum", behind_drained_learner, false},
+    {"the deadline also ends that wait", behind_drained_at_deadline, false},
+    {"with OrderedReady, the pod ahead may run for a long time", behind_drained_in_order, false},
+    {"the removal of an unhealthy member can only help", behind_drained_and_down, false},
+    {"so can that of a learner", learner_behind_drained, false},
+    {"the quorum would survive both removals", stuck_and_one_down, false},
+    {"no voter remains that could lose the quorum", four_to_none, false},
 };
 
 static void each_row_gets_its_step(void **state)

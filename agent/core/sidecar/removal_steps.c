@@ -42,11 +42,42 @@ static int64_t count_members_ahead(const struct leave_facts *leave)
     return ahead;
 }
 
+/* The healthy voters ahead may remove themselves while we do. True if the quorum would not survive that. etcd would
+ * accept all these removals, because it counts a drained or stalled member as active. */
+static bool must_not_overtake(const struct leave_facts *leave)
+{
+    const struct cluster_facts *cluster = &leave->cluster;
+    const struct member_owners owners = cluster_member_owners(cluster);
+    const struct quorum_health health = leave_lasting_health(cluster);
+    size_t ahead = 0, remaining = 0, healthy = 0;
+
+    for (size_t i = 0; i < cluster->view->list.count; i++) {
+        const struct member *member = &cluster->view->list.members[i];
+        int64_t ordinal = -1;
+        bool is_ours = member_id_equals(member->id, cluster->ours);
+        if (is_ours && (member->is_learner || !health.is_healthy[i]))
+            return false; /* the quorum loses no vote with us */
+        if (is_ours || member->is_learner)
+            continue;
+        if (health.is_healthy[i] && member_owner_is_scaled_down(&owners, member, &ordinal) &&
+            ordinal > leave->ordinal) {
+            ahead++;
+        } else {
+            remaining++;
+            healthy += health.is_healthy[i] ? 1 : 0;
+        }
+    }
+    /* With OrderedReady, the pods of a scale-down terminate one at a time. */
+    return ahead > 0 && !cluster->set->is_ordered && remaining > 0 && healthy < quorum_size(remaining);
+}
+
 /* A member ahead may be dead, or its agent stuck. Each gets one election timeout, so that those behind it still go one
  * after the other. */
 bool removal_awaits_turn(const struct leave_facts *facts, int64_t waited_ms)
 {
-    return cluster_has_member_list(&facts->cluster) && facts->asked != LEAVE_ASKED_ADMIN && !facts->is_deadline_over &&
+    if (!cluster_has_member_list(&facts->cluster) || facts->asked == LEAVE_ASKED_ADMIN || facts->is_deadline_over)
+        return false;
+    return must_not_overtake(facts) ||
            waited_ms < count_members_ahead(facts) * election_timeout_or_default_ms(facts->election_timeout_ms);
 }
 

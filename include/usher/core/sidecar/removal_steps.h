@@ -1,11 +1,12 @@
 /* When the call that removes our member is made, how long it may take, and when its etcd stops (docs/design.md, Leave).
- * No wait is needed for safety, so each ends by itself. */
+ * Every wait ends at the deadline of the leave request. */
 #pragma once
 
 #include "usher/core/sidecar/leave_decision.h"
 
 /* True if another member of the same scale-down goes first. `facts` have led to LEAVE_REMOVE, and `waited_ms` is the
- * time since the current wait for our turn began, or 0. */
+ * time since the current wait for our turn began, or 0. A slow member is overtaken only if the quorum would survive
+ * both removals. */
 bool removal_awaits_turn(const struct leave_facts *facts, int64_t waited_ms);
 
 /* True if another member leads, and is about to transfer the leadership because it was scaled down too. */
