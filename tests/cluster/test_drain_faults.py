@@ -5,6 +5,7 @@ import signal
 import socket
 import subprocess
 import threading
+from pathlib import Path
 
 import pytest
 from bed import call
@@ -124,12 +125,26 @@ def test_a_further_scale_down_does_not_rely_on_a_drained_member(bed, api):  # no
             wait_members(bed, pods[:1])
 
 
+def stop_all_at_once(pod):
+    """The sidecar is frozen until the launcher has connected. If the signal came much earlier, it would remove the member without a drain."""
+    def connections():
+        return Path("/proc/net/unix").read_text().count(f"{pod.plan}/control.sock")
+    pod.sidecar.signal(signal.SIGSTOP)
+    before = connections()
+    for process in (pod.etcd, pod.sidecar):
+        process.signal(signal.SIGTERM)
+    wait_until(lambda: connections() > before, "the launcher connects to the sidecar")
+    pod.sidecar.signal(signal.SIGCONT)
+    for process in (pod.etcd, pod.sidecar):
+        process.wait(45)
+
+
 def test_leave_first_drains_although_the_sidecar_gets_sigterm_at_once(bed, api):  # noqa: F811
     pods = cluster(bed, api, 4)
     restart_etcd(pods[3:], leave_first=True)
     api.replicas = 3
     api.delete(pods[3])
-    pods[3].stop(hook=False)
+    stop_all_at_once(pods[3])
     wait_logged(pods[3], DRAINING)
     assert names(bed, pods[0]) == ["etcd-0", "etcd-1", "etcd-2"]
     assert (pods[3].etcd.popen.returncode, pods[3].sidecar.popen.returncode) == (0, 0)
