@@ -84,9 +84,11 @@ def token_of(pod):
 
 
 def start_with_auth(pods):
-    for pod in pods:
-        pod.start_and_wait()
+    """If authentication begins just before a joiner's etcd starts, its launcher exits to be restarted. These pods have no kubelet."""
+    pods[0].start_and_wait()
     wait_until(lambda: token_of(pods[0]), "authentication is enabled")
+    for pod in pods[1:]:
+        pod.start_and_wait()
 
 
 def restart_in_turn(pods, flags=()):
