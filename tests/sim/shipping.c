@@ -110,6 +110,7 @@ static void run_shipper(int slot, struct shipper *shipper)
     shipper->upload_at_ms = sim_now_ms() + pod->settings.snapshot_changes_ms;
     if (!sim_is_calm && rng_percent(FAULT_PERCENT)) {
         shipper->hangs = rng_percent(30);
+        sim_trace("the shipper of slot %d %s", slot, shipper->hangs ? "hangs" : "fails");
         news->is_running = shipper->hangs;
         news->has_failed = !shipper->hangs;
         news->cannot_continue = !shipper->hangs && rng_percent(60);
@@ -141,7 +142,8 @@ static void check_claim(int slot)
 static void check_site(const struct sim_set *site, struct site_watch *watch)
 {
     int serving = sim_is_calm ? backup_rules_serving_slot(site) : -1;
-    unsigned running = 0, behind = 0;
+    unsigned running = 0, ready = 0, behind = 0;
+    int grace_ms;
 
     if (serving < 0) {
         *watch = (struct site_watch){0};
@@ -151,14 +153,17 @@ static void check_site(const struct sim_set *site, struct site_watch *watch)
         *watch = (struct site_watch){sim_now_ms(), sim_now_ms(), etcd_revision(etcd_data(serving))};
     for (int slot = site->first_slot; slot < site->first_slot + site->slot_count; slot++) {
         running += shippers[slot].news.is_running ? 1 : 0;
+        ready += pod_is_ready(slot) && defect_of(slot) == DEFECT_NONE;
         behind += pod_is_ready(slot) && defect_of(slot) == DEFECT_NONE &&
                   sim_pods.of[slot].published->tasks.changes.report.progress.restorable < watch->goal;
     }
+    /* A single member cannot hand over. It replaces a hanging shipper only after two uploads could have timed out. */
+    grace_ms = GRACE_PERIOD_MS + (ready == 1 ? 2 * SHIPPING_UPLOAD_MS : 0);
     if (running == 1 && behind == 0)
         *watch = (struct site_watch){watch->served_since_ms, sim_now_ms(), etcd_revision(etcd_data(serving))};
-    else if (sim_now_ms() > watch->settled_at_ms + GRACE_PERIOD_MS)
+    else if (sim_now_ms() > watch->settled_at_ms + grace_ms)
         rules_broken("R11: site %d has %u shippers, and %u pods cannot restore revision %" PRIu64 " after %d s",
-                     (int)(site - sim_pods.sets), running, behind, watch->goal, GRACE_PERIOD_MS / 1000);
+                     (int)(site - sim_pods.sets), running, behind, watch->goal, grace_ms / 1000);
 }
 
 void shipping_tick(void)
