@@ -209,11 +209,11 @@ bool set_record_note_stopped(struct set_record *record, const char *slot, uint64
 
 bool set_record_note_lost(struct set_record *record, const char *slot)
 {
-    enum restore_phase phase = set_record_restore_phase(record);
     const struct restore_member *member = restore_request_find(&record->restore, slot);
 
-    if (!(set_record_is_restoring(record) || phase == RESTORE_PHASE_JOINING) || member == NULL || member->is_lost ||
-        strcmp(slot, record->restore.slot) == 0)
+    if (member == NULL || member->is_lost || strcmp(slot, record->restore.slot) == 0)
+        return false;
+    if (!set_record_is_restoring(record) && set_record_restore_phase(record) != RESTORE_PHASE_JOINING)
         return false;
     record->restore.members[member - record->restore.members].is_lost = true;
     return true;
