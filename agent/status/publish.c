@@ -256,7 +256,7 @@ void publish_take_signs(struct published_member *member, struct member_signs sig
 
 static void take_survey(const struct survey *survey_or_null, int64_t at_ms, struct published_member *row)
 {
-    for (size_t i = 0; survey_or_null != NULL && i < survey_or_null->count && at_ms >= row->received_at_ms; i++) {
+    for (size_t i = 0; survey_or_null != NULL && i < survey_or_null->count && at_ms > row->received_at_ms; i++) {
         const struct surveyed_member *member = &survey_or_null->of[i];
         if (member_id_equals(member->id, row->id))
             publish_take_signs(row, member->signs, member->address != NULL ? &member->status : NULL, at_ms);
