@@ -254,10 +254,15 @@ void publish_take_signs(struct published_member *member, struct member_signs sig
     member->raft_applied_index = status_or_null->raft_applied_index;
 }
 
-static void take_survey(const struct survey *survey_or_null, int64_t at_ms, struct published_member *row)
+/* A survey may begin in the millisecond in which a poll is published. It wins the tie, because it measures traffic. */
+static void take_survey(const struct report *report, struct published_member *row, int64_t now_ms)
 {
-    for (size_t i = 0; survey_or_null != NULL && i < survey_or_null->count && at_ms > row->received_at_ms; i++) {
-        const struct surveyed_member *member = &survey_or_null->of[i];
+    int64_t at_ms = report->survey_at_ms;
+
+    if (report->survey == NULL || at_ms < row->received_at_ms || now_ms - at_ms > RESPONSE_KEPT_MS)
+        return;
+    for (size_t i = 0; i < report->survey->count; i++) {
+        const struct surveyed_member *member = &report->survey->of[i];
         if (member_id_equals(member->id, row->id))
             publish_take_signs(row, member->signs, member->address != NULL ? &member->status : NULL, at_ms);
     }
@@ -293,7 +298,7 @@ static void fill_members(const struct sidecar *sidecar, const struct published_m
         row->is_leader = member_id_equals(row->id, sidecar->iteration.own.leader);
         if (slot != NULL)
             memcpy(row->slot, slot->name, sizeof row->slot);
-        take_survey(sidecar->report.survey, sidecar->report.survey_at_ms, row);
+        take_survey(&sidecar->report, row, now_ms);
         update_row(sidecar, row, now_ms);
         update_disk(sidecar, row, now_ms);
         row->is_corrupt = alarm_list_has(&sidecar->report.status.alarms, ALARM_CORRUPT, row->id);

@@ -84,6 +84,23 @@ static void a_poll_that_cannot_reach_a_member_keeps_its_traffic(void **state)
     assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_SILENT);
 }
 
+static void a_survey_in_the_millisecond_of_a_poll_is_taken(void **state)
+{
+    static const struct survey survey = {.count = 1,
+                                         .of = {{.id = {3}, .signs = {RESPONSE_NONE, .has_traffic = true}}}};
+
+    (void)state;
+    sidecar.usher.view.endpoint_count = 3;
+    sidecar.usher.view.endpoints[2].state = ENDPOINT_UNREACHABLE;
+    sidecar.usher.view.endpoints[2].member = (struct member_id){0};
+    publish_fill(&sidecar, &last);
+    assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_SILENT);
+    sidecar.report.survey = &survey;
+    sidecar.report.survey_at_ms = last.members[2].received_at_ms;
+    publish_fill(&sidecar, &last);
+    assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_HEALTHY);
+}
+
 /* All members advertise the same load balancer, and the poll reached the second through it. The third may be down. */
 static void a_shared_url_counts_only_for_the_member_that_responds(void **state)
 {
@@ -179,6 +196,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {TEST(a_reported_status_is_kept_until_it_expires),
                                               TEST(a_shared_url_counts_only_for_the_member_that_responds),
                                               TEST(a_poll_that_cannot_reach_a_member_keeps_its_traffic),
+                                              TEST(a_survey_in_the_millisecond_of_a_poll_is_taken),
                                               TEST(the_last_list_stays_without_a_quorum),
                                               TEST(a_removed_member_is_not_published),
                                               TEST(alarms_are_attributed_to_their_members),
