@@ -499,9 +499,11 @@ static void the_request_holds_what_was_decided(void **state)
     assert_string_equal(request.slot, "pod-0");
     assert_string_equal(request.sha256, SCENE_SHA);
     assert_string_equal(request.location, facts.chosen.name);
+    assert_true(request.is_for_outage && !request.awaits_sites);
     healthy();
     (void)decide();
     restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_false(request.is_for_outage);
     assert_true(request.accepts_newer_data && request.min_revision == 900 + SCENE_BUMP);
     record_backup(0xc0, 5000);
     (void)decide();
@@ -517,6 +519,23 @@ static void the_request_holds_what_was_decided(void **state)
     facts.highest_backup = 11000;
     restore_request_of(&facts, SCENE_BUMP, &request);
     assert_int_equal(request.min_revision, 11000 + SCENE_BUMP);
+    free(bench);
+}
+
+static void the_request_awaits_another_site_unless_it_is_gone(void **state)
+{
+    static struct restore_request request;
+
+    (void)state;
+    set_scene();
+    east_is_listed();
+    (void)decide();
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_true(request.awaits_sites);
+    east_is_gone();
+    (void)decide();
+    restore_request_of(&facts, SCENE_BUMP, &request);
+    assert_false(request.awaits_sites);
     free(bench);
 }
 
@@ -610,9 +629,10 @@ static void zeroed_facts_show_no_quorum(void **state)
 
 int main(void)
 {
-    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 6 };
+    enum { ROWS = sizeof rows / sizeof rows[0], OTHERS = 7 };
     struct CMUnitTest tests[OTHERS + ROWS] = {
         cmocka_unit_test(the_request_holds_what_was_decided),
+        cmocka_unit_test(the_request_awaits_another_site_unless_it_is_gone),
         cmocka_unit_test(zeroed_facts_show_no_quorum),
         cmocka_unit_test(allow_older_waives_the_last_comparison_only_for_known_data),
         cmocka_unit_test(a_request_to_join_names_the_running_cluster),
