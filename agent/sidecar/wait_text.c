@@ -204,7 +204,7 @@ static void add_missing_voters(struct message *message, const struct iteration *
 {
     const struct member_list *list = &facts->cluster.view->list;
     const struct member *unproven = find_unproven(&facts->cluster);
-    const struct quorum_health health = leave_lasting_health(&facts->cluster);
+    const struct quorum_health health = cluster_lasting_health(&facts->cluster);
     bool is_down[MEMBERS_MAX] = {false};
     char hex[ID_TEXT_BYTES];
 

@@ -127,6 +127,23 @@ static void each_cluster_has_its_next_step(void **state)
     }
 }
 
+/* The leader still hears from a stopping etcd that has open watches. With two voters, its exit would cost the quorum.
+ */
+static void a_voter_with_a_closed_client_port_is_about_to_exit(void **state)
+{
+    static const struct set_record record = {.state = RECORD_CLUSTER, .slot_count = 1, .slots = {{.id = {3}}}};
+
+    (void)state;
+    make("o*nn");
+    facts.record = &record;
+    snprintf(view->list.members[2].client_urls.url[0], URL_BYTES, "http://etcd-2:2379");
+    view->endpoints[2] =
+        (struct endpoint_view){.address = "http://etcd-2:2379", .state = ENDPOINT_UNREACHABLE, .reach = REACH_REFUSED};
+    assert_int_equal(remove_member_decide(&facts, targets, target_count).reason, REASON_RETIRE_QUORUM);
+    view->endpoints[2].reach = REACH_TIMEOUT;
+    assert_int_equal(remove_member_decide(&facts, targets, target_count).action, ADMIN_REMOVE);
+}
+
 static void duplicate_and_unlisted_targets_are_ignored(void **state)
 {
     const struct member_id twice[] = {{1}, {0x99}, {1}}, gone[] = {{0x99}, {0}};
@@ -330,6 +347,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(each_cluster_has_its_next_step, make_view, free_view),
+        cmocka_unit_test_setup_teardown(a_voter_with_a_closed_client_port_is_about_to_exit, make_view, free_view),
         cmocka_unit_test_setup_teardown(duplicate_and_unlisted_targets_are_ignored, make_view, free_view),
         cmocka_unit_test_setup_teardown(the_new_leader_is_a_healthy_caught_up_remaining_voter, make_view, free_view),
         cmocka_unit_test_setup_teardown(the_remaining_voters_and_their_fault_tolerance_are_reported, make_view,

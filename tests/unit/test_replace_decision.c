@@ -111,6 +111,20 @@ static void test_the_step_depends_on_the_state_of_the_members(void **state)
     }
 }
 
+/* The leader still hears from a stopping etcd that has open watches. With two voters, its exit would cost the quorum.
+ */
+static void test_a_voter_with_a_closed_client_port_is_about_to_exit(void **state)
+{
+    (void)state;
+    make("vLv");
+    snprintf(view.list.members[2].client_urls.url[0], URL_BYTES, "http://etcd-2:2379");
+    view.endpoints[2] =
+        (struct endpoint_view){.address = "http://etcd-2:2379", .state = ENDPOINT_UNREACHABLE, .reach = REACH_REFUSED};
+    expect("closed", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 3);
+    view.endpoints[2].reach = REACH_TIMEOUT;
+    expect("unreachable from here", ADMIN_REMOVE, REASON_REPLACEMENT_REMOVE, 1);
+}
+
 static void test_a_scale_down_finishes_first(void **state)
 {
     (void)state;
@@ -330,6 +344,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_step_depends_on_the_state_of_the_members),
         cmocka_unit_test(test_unknown_is_not_absent),
+        cmocka_unit_test(test_a_voter_with_a_closed_client_port_is_about_to_exit),
         cmocka_unit_test(test_a_scale_down_finishes_first),
         cmocka_unit_test(test_a_pod_that_the_record_lacks),
         cmocka_unit_test(test_the_successor_must_fit),

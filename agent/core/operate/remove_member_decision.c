@@ -44,6 +44,7 @@ enum { ENOUGH_VOTERS = 3 }; /* tolerates one failure */
 /* The member list, split into the members to remove and those that remain. */
 struct parts {
     bool is_removed[MEMBERS_MAX]; /* by index */
+    struct quorum_health health;  /* without the members that are about to exit */
     size_t removed, removed_voters;
     size_t voters, healthy, learners; /* of the remaining members */
 };
@@ -51,7 +52,7 @@ struct parts {
 static struct parts partition(const struct cluster_facts *facts, const struct member_id *targets, size_t target_count)
 {
     const struct member_list *list = &facts->view->list;
-    struct parts parts = {0};
+    struct parts parts = {.health = cluster_lasting_health(facts)};
 
     for (size_t i = 0; i < list->count; i++) {
         parts.is_removed[i] = member_id_is_among(list->members[i].id, targets, target_count);
@@ -62,7 +63,7 @@ static struct parts partition(const struct cluster_facts *facts, const struct me
             parts.learners++;
         } else {
             parts.voters++;
-            parts.healthy += facts->health.is_healthy[i] ? 1 : 0;
+            parts.healthy += parts.health.is_healthy[i] ? 1 : 0;
         }
     }
     return parts;
@@ -117,7 +118,7 @@ static const struct member *choose(const struct cluster_facts *facts, const stru
     const struct member *dead = NULL, *healthy = NULL;
 
     for (size_t i = 0; i < list->count; i++) {
-        const struct member **first = facts->health.is_healthy[i] ? &healthy : &dead;
+        const struct member **first = parts->health.is_healthy[i] ? &healthy : &dead;
         if (!parts->is_removed[i])
             continue;
         if (list->members[i].is_learner)
@@ -156,7 +157,7 @@ struct admin_decision remove_member_decide(const struct cluster_facts *facts, co
         if (parts.is_removed[leader - facts->view->list.members])
             return move_leader(facts, &parts);
     }
-    if (quorum_judge_removal(facts->view, &facts->health, next->id) != QUORUM_ALLOWED)
+    if (quorum_judge_removal(facts->view, &parts.health, next->id) != QUORUM_ALLOWED)
         return admin_decided(ADMIN_WAIT, REASON_RETIRE_QUORUM);
     return admin_decided_for(ADMIN_REMOVE, REASON_RETIRE_REMOVE, next->id);
 }

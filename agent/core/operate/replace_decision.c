@@ -99,12 +99,13 @@ static struct admin_decision object_to_healthy_voter(const struct cluster_facts 
 {
     const struct member_list *list = &cluster->view->list;
     const struct member *remote = only_other_voter_if_remote(cluster, target);
+    const struct quorum_health health = cluster_lasting_health(cluster);
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *other = &list->members[i];
         bool answers = cluster_view_find_endpoint(cluster->view, cluster->view->cluster, other->id) != NULL;
-        bool is_ready = !other->is_learner && cluster->health.is_healthy[i] &&
-                        (!answers || cluster_is_caught_up(cluster, other->id));
+        bool is_ready =
+            !other->is_learner && health.is_healthy[i] && (!answers || cluster_is_caught_up(cluster, other->id));
         if (!member_id_equals(other->id, target) && (!is_ready || is_scaled_down(cluster, other->id)))
             return admin_decided_for(ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, other->id);
     }

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "usher/core/cluster/member_health.h"
+
 bool cluster_has_member_list(const struct cluster_facts *facts)
 {
     return facts->view != NULL && facts->view->live == LIVE_REACHABLE &&
@@ -11,6 +13,21 @@ bool cluster_has_member_list(const struct cluster_facts *facts)
 struct member_owners cluster_member_owners(const struct cluster_facts *facts)
 {
     return (struct member_owners){.record = facts->record, .set = facts->set, .peer_urls = facts->peer_urls};
+}
+
+struct quorum_health cluster_lasting_health(const struct cluster_facts *facts)
+{
+    const struct member_owners owners = cluster_member_owners(facts);
+    struct quorum_health health = facts->health;
+
+    for (size_t i = 0; i < facts->view->list.count; i++) {
+        const struct member *member = &facts->view->list.members[i];
+        if (member_signs_in_view(facts->view, member->id).response != RESPONSE_SERVES &&
+            (member_owner_is_scaled_down(&owners, member, NULL) ||
+             (member_owner_is_our_set(&owners, member) && member_port_is_closed(facts->view, member))))
+            health.is_healthy[i] = false;
+    }
+    return health;
 }
 
 static bool is_preferred(const char *preference, const struct member *member)

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "usher/core/cluster/member_health.h"
 #include "usher/core/sidecar/member_owner.h"
 
 static struct leave_decision decided(enum leave_action action, enum reason reason)
@@ -199,21 +198,6 @@ static struct leave_decision without_list(const struct leave_facts *facts)
     return wait_or_stay(facts, REASON_LEAVE_NO_QUORUM);
 }
 
-struct quorum_health leave_lasting_health(const struct cluster_facts *cluster)
-{
-    const struct member_owners owners = cluster_member_owners(cluster);
-    struct quorum_health health = cluster->health;
-
-    for (size_t i = 0; i < cluster->view->list.count; i++) {
-        const struct member *member = &cluster->view->list.members[i];
-        if (member_signs_in_view(cluster->view, member->id).response != RESPONSE_SERVES &&
-            (member_owner_is_scaled_down(&owners, member, NULL) ||
-             (member_owner_is_our_set(&owners, member) && member_port_is_closed(cluster->view, member))))
-            health.is_healthy[i] = false;
-    }
-    return health;
-}
-
 /* Decides whether the member list may change now. */
 static struct leave_decision decide_removal(const struct leave_facts *facts)
 {
@@ -235,7 +219,7 @@ static struct leave_decision decide_removal(const struct leave_facts *facts)
         return wait_or_stay(facts, REASON_LEAVE_LIST_OLD);
     if (ours->is_learner)
         return remove_ours(facts, REASON_LEAVE_LEARNER);
-    health = leave_lasting_health(cluster);
+    health = cluster_lasting_health(cluster);
     switch (quorum_judge_removal(cluster->view, &health, cluster->ours)) {
     case QUORUM_ALLOWED: break;
     case QUORUM_LAST_VOTER: return last_voter(facts);

@@ -48,7 +48,7 @@ static bool must_not_overtake(const struct leave_facts *leave)
 {
     const struct cluster_facts *cluster = &leave->cluster;
     const struct member_owners owners = cluster_member_owners(cluster);
-    const struct quorum_health health = leave_lasting_health(cluster);
+    const struct quorum_health health = cluster_lasting_health(cluster);
     size_t ahead = 0, remaining = 0, healthy = 0;
 
     for (size_t i = 0; i < cluster->view->list.count; i++) {

@@ -105,8 +105,3 @@ enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_
 
 /* Returns whether the API shows our pod as terminating; TRI_UNKNOWN if `pod` is not ours. */
 enum tri leave_pod_is_deleted(const struct pod_facts *pod, const char *our_uid);
-
-/* Returns the health by which our removal is judged. A member of our set that is scaled down, or whose client port is
- * closed, counts only if it serves: its etcd may be about to exit, although the leader still hears from it.
- * `cluster->view` must not be NULL. */
-struct quorum_health leave_lasting_health(const struct cluster_facts *cluster);
