@@ -1,6 +1,7 @@
 """Faults between a drain and the removal. etcd refuses a removal for 5 s after its peers reconnect, which leaves time to inject them."""
 import contextlib
 import http.client
+import json
 import signal
 import socket
 import subprocess
@@ -12,6 +13,7 @@ from bed import call
 from bed.bed import unless_refused
 from bed.kube_api import is_open
 from bed.process import wait_until
+from bed.stateful_set import environment_of
 from test_drain import DRAINING, accepts_membership_changes, drains, names  # noqa: F401 (drains is a fixture)
 from test_leave_by_api import api, cluster  # noqa: F401 (api is a fixture)
 
@@ -171,6 +173,19 @@ def test_a_restart_does_not_rely_on_an_etcd_that_waits_for_a_watch(bed, api):  #
                 second.enter_context(terminating(api, pods[1:2]))
             assert_accepts_writes(pods[2])
             api.start_pod(pods[0])
+
+
+def test_replace_does_not_rely_on_an_etcd_that_waits_for_a_watch(bed, api):  # noqa: F811
+    """After the removal, the stopping member would be one of two voters."""
+    pods = cluster(bed, api, 3)
+    with contextlib.closing(http.client.HTTPConnection(pods[2].ip, 2379, timeout=30)) as watch:
+        watch.request("POST", "/v3/watch", '{"create_request":{"key":"AA=="}}')
+        watch.getresponse().readline()
+        with terminating(api, pods[2:]):
+            wait_until(lambda: not is_open(pods[2].ip), "the client port is closed")
+            done = subprocess.run([pods[0].usher, "replace", "etcd-1", "--output=json"], env=environment_of(pods[0]), capture_output=True, timeout=60)
+    assert (done.returncode, json.loads(done.stdout)["reason"]) == (3, "replacement-degraded"), done
+    assert_accepts_writes(pods[0])
 
 
 def test_a_restart_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
