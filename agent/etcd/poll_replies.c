@@ -40,12 +40,12 @@ static int64_t grace_for_others_ms(const struct poll_state *poll, const struct h
     return grace_ms;
 }
 
-/* Also waits for the local status, which may arrive after a MemberList that no range request preceded. */
+/* Also waits for the local status, which names the leader. It uses its own connection, so it may arrive last. */
 static bool waits_for_own(const struct poll_state *poll)
 {
     const struct probe *own = &poll->probes[0];
 
-    return poll->request->includes_own && (!own->is_settled || (own->has_linearizable_list && !own->has_status_reply));
+    return poll->request->includes_own && (!own->is_settled || !own->has_status_reply);
 }
 
 /* Ends the poll early, because one linearizable read is enough for this request. */

@@ -168,8 +168,10 @@ void fake_reset(int connection)
 
 bool fake_sleep(struct fake_server *server, int milliseconds)
 {
-    for (; milliseconds > 0 && !atomic_load(&server->is_stopping); milliseconds -= 5)
-        poll(NULL, 0, 5);
+    enum { STEP_MS = 50 }; /* on a busy machine, each wake-up is late */
+
+    for (; milliseconds > 0 && !atomic_load(&server->is_stopping); milliseconds -= STEP_MS)
+        poll(NULL, 0, milliseconds < STEP_MS ? milliseconds : STEP_MS);
     return !atomic_load(&server->is_stopping);
 }
 

@@ -182,6 +182,25 @@ static void poll_local(struct etcd_client *client, const struct fake_server *loc
     assert_int_equal(view->endpoint_count, 1);
 }
 
+static void a_status_that_arrives_after_the_list_is_waited_for(void **state)
+{
+    static struct settings settings;
+    struct cluster_view *view = calloc(1, sizeof *view);
+    struct lister lister = {.version = "3.4.45", .delays_status = true};
+    struct fake_server local;
+    struct etcd_client client;
+
+    (void)state;
+    assert_non_null(view);
+    fake_server_start(&local, serve_as_lister, &lister);
+    assert_true(etcd_client_init(&client, &settings, -1, NULL));
+    poll_local(&client, &local, view);
+    assert_int_equal(view->endpoints[0].leader.value, 1);
+    etcd_client_done(&client);
+    fake_server_stop(&local);
+    free(view);
+}
+
 /* If the member list is itself linearizable, the local etcd gets no separate read from the second poll on. A refused
  * list then means the same as a refused read, and the poll waits for the status. */
 static void a_linearizable_list_replaces_the_read(void **state)
@@ -328,6 +347,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_slow_local_learner_is_waited_for),
                                        cmocka_unit_test(an_identified_endpoint_is_not_waited_for),
+                                       cmocka_unit_test(a_status_that_arrives_after_the_list_is_waited_for),
                                        cmocka_unit_test(a_linearizable_list_replaces_the_read),
                                        cmocka_unit_test(a_removed_member_gets_no_status_request_and_is_not_waited_for),
                                        cmocka_unit_test(the_version_is_also_learned_from_a_status)};
