@@ -207,6 +207,7 @@ static enum usher_exit give_up(const struct admin_command *admin, const struct a
 static void print_waiting(const struct admin_command *admin, const struct admin_decision *decision)
 {
     const struct member_list *list = &admin->usher.view.list;
+    struct quorum_health health;
     char text[ADMIN_TEXT_BYTES];
 
     if (member_id_is_known(decision->target)) {
@@ -218,8 +219,11 @@ static void print_waiting(const struct admin_command *admin, const struct admin_
     admin_describe_endpoints(admin, text);
     if (text[0] != '\0')
         admin_print(admin, "  %s", text);
-    for (size_t i = 0; i < list->count && admin->usher.view.live == LIVE_REACHABLE; i++)
-        if (!admin->facts.health.is_healthy[i])
+    if (!cluster_has_member_list(&admin->facts))
+        return;
+    health = cluster_lasting_health(&admin->facts);
+    for (size_t i = 0; i < list->count; i++)
+        if (!health.is_healthy[i])
             admin_print(admin, "  %s does not respond", admin_describe_member(admin, list->members[i].id, text));
 }
 

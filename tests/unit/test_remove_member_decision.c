@@ -127,21 +127,26 @@ static void each_cluster_has_its_next_step(void **state)
     }
 }
 
-/* The leader still hears from a stopping etcd that has open watches. With two voters, its exit would cost the quorum.
- */
-static void a_voter_with_a_closed_client_port_is_about_to_exit(void **state)
+/* The third member belongs to our set. Its client port does not respond, but the leader hears from it. */
+static struct admin_decision decide_with_third(const char *cluster, enum reach reach)
 {
     static const struct set_record record = {.state = RECORD_CLUSTER, .slot_count = 1, .slots = {{.id = {3}}}};
 
-    (void)state;
-    make("o*nn");
+    make(cluster);
     facts.record = &record;
     snprintf(view->list.members[2].client_urls.url[0], URL_BYTES, "http://etcd-2:2379");
     view->endpoints[2] =
-        (struct endpoint_view){.address = "http://etcd-2:2379", .state = ENDPOINT_UNREACHABLE, .reach = REACH_REFUSED};
-    assert_int_equal(remove_member_decide(&facts, targets, target_count).reason, REASON_RETIRE_QUORUM);
-    view->endpoints[2].reach = REACH_TIMEOUT;
-    assert_int_equal(remove_member_decide(&facts, targets, target_count).action, ADMIN_REMOVE);
+        (struct endpoint_view){.address = "http://etcd-2:2379", .state = ENDPOINT_UNREACHABLE, .reach = reach};
+    return remove_member_decide(&facts, targets, target_count);
+}
+
+/* A stopping etcd with open watches still votes. With two voters, its exit would cost the quorum. */
+static void a_voter_with_a_closed_client_port_is_about_to_exit(void **state)
+{
+    (void)state;
+    assert_int_equal(decide_with_third("o*nn", REACH_REFUSED).reason, REASON_RETIRE_QUORUM);
+    assert_int_equal(decide_with_third("o*nn", REACH_TIMEOUT).action, ADMIN_REMOVE);
+    assert_int_equal(decide_with_third("*nnnxx", REACH_REFUSED).action, ADMIN_REMOVE);
 }
 
 static void duplicate_and_unlisted_targets_are_ignored(void **state)

@@ -44,7 +44,6 @@ enum { ENOUGH_VOTERS = 3 }; /* tolerates one failure */
 /* The member list, split into the members to remove and those that remain. */
 struct parts {
     bool is_removed[MEMBERS_MAX]; /* by index */
-    struct quorum_health health;  /* without the members that are about to exit */
     size_t removed, removed_voters;
     size_t voters, healthy, learners; /* of the remaining members */
 };
@@ -52,7 +51,7 @@ struct parts {
 static struct parts partition(const struct cluster_facts *facts, const struct member_id *targets, size_t target_count)
 {
     const struct member_list *list = &facts->view->list;
-    struct parts parts = {.health = cluster_lasting_health(facts)};
+    struct parts parts = {0};
 
     for (size_t i = 0; i < list->count; i++) {
         parts.is_removed[i] = member_id_is_among(list->members[i].id, targets, target_count);
@@ -63,7 +62,7 @@ static struct parts partition(const struct cluster_facts *facts, const struct me
             parts.learners++;
         } else {
             parts.voters++;
-            parts.healthy += parts.health.is_healthy[i] ? 1 : 0;
+            parts.healthy += facts->health.is_healthy[i] ? 1 : 0;
         }
     }
     return parts;
@@ -118,7 +117,7 @@ static const struct member *choose(const struct cluster_facts *facts, const stru
     const struct member *dead = NULL, *healthy = NULL;
 
     for (size_t i = 0; i < list->count; i++) {
-        const struct member **first = parts->health.is_healthy[i] ? &healthy : &dead;
+        const struct member **first = facts->health.is_healthy[i] ? &healthy : &dead;
         if (!parts->is_removed[i])
             continue;
         if (list->members[i].is_learner)
@@ -127,6 +126,15 @@ static const struct member *choose(const struct cluster_facts *facts, const stru
             *first = &list->members[i];
     }
     return dead != NULL ? dead : healthy;
+}
+
+/* A voter that is about to exit does not delay the removal of a dead one, which may save the quorum. */
+static bool keeps_quorum(const struct cluster_facts *facts, const struct member *removed)
+{
+    const struct quorum_health health =
+        facts->health.is_healthy[removed - facts->view->list.members] ? cluster_lasting_health(facts) : facts->health;
+
+    return quorum_judge_removal(facts->view, &health, removed->id) == QUORUM_ALLOWED;
 }
 
 struct admin_decision remove_member_decide(const struct cluster_facts *facts, const struct member_id *targets,
@@ -157,7 +165,7 @@ struct admin_decision remove_member_decide(const struct cluster_facts *facts, co
         if (parts.is_removed[leader - facts->view->list.members])
             return move_leader(facts, &parts);
     }
-    if (quorum_judge_removal(facts->view, &parts.health, next->id) != QUORUM_ALLOWED)
+    if (!keeps_quorum(facts, next))
         return admin_decided(ADMIN_WAIT, REASON_RETIRE_QUORUM);
     return admin_decided_for(ADMIN_REMOVE, REASON_RETIRE_REMOVE, next->id);
 }
