@@ -309,7 +309,9 @@ class Bed:
                 replies.append(call(pod.client, "/v3/maintenance/hashkv", {"revision": str(revision)})["hash"])
             except RuntimeError:  # etcd 3.4's gateway has only the hash of the whole file, in which each member salts passwords its own way
                 shown = subprocess.run(["etcdctl", f"--endpoints={pod.client}", "endpoint", "hashkv", f"--rev={revision}", "--write-out=json"],
-                                       env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, check=True, timeout=20)
+                                       env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True, timeout=20)
+                if shown.returncode != 0:  # etcd restarts a login after each change of a user, which can outlast the dial timeout
+                    raise RuntimeError(shown.stderr)
                 replies.append(json.loads(shown.stdout)[0]["HashKV"]["hash"])
         return len(set(replies)) == 1
 
