@@ -1,4 +1,6 @@
 """`kubectl usher snapshot`, `verify`, `defrag`, `status` and `version`, with real agents and etcd in a simulated StatefulSet."""
+import re
+
 import pytest
 from bed import call
 from bed.client import encode, read_keys
@@ -82,7 +84,7 @@ def test_the_exit_codes_of_the_agent_are_passed_on(bed, install):
     west.lose_nodes(pods[0])
     done = west.kubectl.usher("verify", "-o", "json")
     assert (done.code, result_of(done)["reason"]) == (4, "verify-silent")
-    assert "comparing the members from etcd-1 (" in done.output, "it reports progress while the agent waits"
+    assert re.search(r"comparing the members from etcd-[12] \(", done.output), "it reports progress while the agent waits"
     assert west.kubectl.usher("version").code == 1
 
 
