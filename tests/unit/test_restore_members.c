@@ -321,18 +321,6 @@ static void every_agent_counts_for_the_minimum_revision_and_a_restore_elsewhere(
     assert_true(members.min_revision == 91 && members.is_replaced_elsewhere);
 }
 
-/* Otherwise a repeated command would restore a second time, instead of following the first restore. */
-static void a_stale_report_of_our_empty_pod_is_no_restore_elsewhere(void **state)
-{
-    (void)state;
-    answer("http://b", "b", 0, true)->bootstraps = true;
-    gather();
-    assert_false(members.is_replaced_elsewhere);
-    is_our_pod[0] = false;
-    gather();
-    assert_true(members.is_replaced_elsewhere);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -349,7 +337,6 @@ int main(void)
         cmocka_unit_test_setup(the_longest_url_is_not_truncated, set_up),
         cmocka_unit_test_setup(an_abandoned_cluster_has_the_members_of_the_earlier_request, set_up),
         cmocka_unit_test_setup(members_beyond_the_limit_make_the_list_incomplete, set_up),
-        cmocka_unit_test_setup(a_stale_report_of_our_empty_pod_is_no_restore_elsewhere, set_up),
         cmocka_unit_test_setup(every_agent_counts_for_the_minimum_revision_and_a_restore_elsewhere, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

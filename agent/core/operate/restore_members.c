@@ -265,10 +265,8 @@ void restore_members_gather(const struct set_record *record, const struct cluste
     for (size_t i = 0; i < answers->count; i++) {
         const struct volume_report *volume = &answers->volumes[i];
         out->min_revision = volume->min_revision > out->min_revision ? volume->min_revision : out->min_revision;
-        /* A pod of ours without a member may still report the restore that has just created the recorded cluster. */
-        out->is_replaced_elsewhere |=
-            volume_report_replaced(volume, record->cluster) ||
-            (volume->bootstraps && !answers->is_our_pod[i] && !set_record_has_id(record, volume->member));
+        out->is_replaced_elsewhere |= volume_report_replaced(volume, record->cluster) ||
+                                      (volume->bootstraps && !set_record_has_id(record, volume->member));
         add_relative(record, volume, out);
     }
     if (record->state != RECORD_CLUSTER) {
