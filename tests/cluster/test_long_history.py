@@ -13,9 +13,15 @@ def database_facts(pod):
     return json.loads((pod.plan / "facts.json").read_text())["database"]
 
 
+def change_members(pod, action, request):
+    """etcd 3.4 responds before Raft counts a change as applied, and Raft drops one that follows at once. A write in between prevents that."""
+    call(pod.client, "/v3/kv/put", {"key": "AA=="}, 20)
+    return call(pod.client, f"/v3/cluster/member/{action}", request, 20)
+
+
 def add_learner(bed, pod, number):
     url = f"http://{bed.address(200)}:{20000 + number}"
-    return call(pod.client, "/v3/cluster/member/add", {"peerURLs": [url], "isLearner": True}, 20)["member"]["ID"]
+    return change_members(pod, "add", {"peerURLs": [url], "isLearner": True})["member"]["ID"]
 
 
 @pytest.mark.parametrize("removals", [70, 250], ids=["more-than-are-kept", "more-than-one-page"])
@@ -23,7 +29,7 @@ def test_many_removed_members(bed, removals):
     """Every restart of a member on emptyDir adds one."""
     pod, = bed.grow(bed.set(1, leave="asked"))
     for number in range(removals):
-        call(pod.client, "/v3/cluster/member/remove", {"ID": add_learner(bed, pod, number)}, 20)
+        change_members(pod, "remove", {"ID": add_learner(bed, pod, number)})
     bed.settle([pod])
     facts = database_facts(pod)
     assert facts["members"] == 1 and facts["applied"] > 2 * removals
