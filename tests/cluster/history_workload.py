@@ -42,11 +42,23 @@ class State(NamedTuple):
     keys: dict  # bytes -> Record
 
 
+def read_range(address, request):
+    """Repeats a read that an election has interrupted. Any other error, such as a compacted revision, is raised."""
+    def attempt():
+        try:
+            return call(address, "/v3/kv/range", request, TIMEOUT_S)
+        except RuntimeError as error:
+            if not any(text in str(error) for text in ("leader changed", "no leader", "request timed out")):
+                raise
+            return None
+    return wait_until(attempt, f"{address} serves a read", TIMEOUT_S)
+
+
 def state_at(address, revision=0):
     """All keys at a revision; 0 = the newest."""
     keys, start = {}, b"\0"
     while True:
-        reply = call(address, "/v3/kv/range", {**EVERYTHING, "key": b64(start), "revision": revision, "limit": 5000}, TIMEOUT_S)
+        reply = read_range(address, {**EVERYTHING, "key": b64(start), "revision": revision, "limit": 5000})
         revision = revision or int(reply["header"]["revision"])
         for item in reply.get("kvs", []):
             start = base64.b64decode(item["key"])
