@@ -172,6 +172,7 @@ static void print_wait(const struct restore_run *run, const struct restore_decis
     else
         admin_print(run->admin, "waiting up to %d s for %s", REPORT_WAIT_MS / 1000,
                     decision->reason == REASON_RECORD_NOT_READABLE ? "the set record"
+                    : decision->reason == REASON_RESTORE_REPEATED  ? "a quorum of the restored cluster"
                                                                    : "all members to report their volumes");
 }
 

@@ -155,7 +155,8 @@ static bool mark_gone(struct restore_run *run, const char *name_or_id, struct us
     if (!member_id_is_known(id) && admin_find_member(&members->list, name_or_id, &id) != 1) {
         /* After a restore the lost members are in no list, and the same command must still be accepted. */
         if (members->list.count == 0 || set_record_is_restoring(record) ||
-            (set_record_restore_phase(record) != RESTORE_PHASE_NONE && restore_has_quorum(&run->facts)))
+            (set_record_restore_phase(record) != RESTORE_PHASE_NONE &&
+             (restore_has_quorum(&run->facts) || restore_may_be_interrupted(&run->facts))))
             return true;
         usher_error_set(
             err,

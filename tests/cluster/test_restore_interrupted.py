@@ -1,4 +1,5 @@
 """A restore that is interrupted, cancelled or withdrawn either completes or leaves the old cluster running, and the plugin reports which."""
+import json
 import re
 import signal
 from pathlib import Path
@@ -90,6 +91,53 @@ def test_killed_and_run_again(bed, deploy):
     assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
     assert_replaced(original, pods, has=["kept", "after-the-restore"], lacks=["later"])
     assert west.request["id"] == request and all(len(archives_of(pod)) == 1 and is_archived(pod, "later") for pod in pods)
+
+
+def request_and_kill_command(west, snapshot):
+    """Returns once the first pod serves the restored cluster, and has acknowledged a write."""
+    original = west.record["cluster-id"]
+    west.api.when_request_is("pending", lambda: west.commands[-1].kill())
+    assert west.exec(west.pods[0], "restore", snapshot, "--yes").returncode == 137
+    wait_until(lambda: west.record.get("cluster-id", original) != original and west.is_ready(west.pods[0]), lambda: west.record, 120)
+    wait_until(lambda: unless_refused(lambda: put(west.pods[0], "after-the-restore")), "the restored cluster accepts a write")
+    return west.request["id"]
+
+
+@pytest.mark.slow
+def test_run_again_while_a_pod_reports_the_earlier_phase(bed, deploy, monkeypatch):
+    """The second pod has not read the new cluster ID yet, so it reports that its set is about to bootstrap."""
+    pods = bed.set(2)
+    west, delayed = deploy(pods), []
+    environment, answer = west.environment, west.api._answer
+    monkeypatch.setattr(west, "environment", lambda pod: environment(pod) | ({"USHER_SET_RECORD": "configmap:delayed"} if pod is pods[1] else {}))
+    monkeypatch.setattr(west.api, "_answer", lambda path: (200, delayed[0]) if delayed and "/delayed" in path else answer(path))
+    west.start()
+    put_on_disk(pods, "kept")
+    snapshot, original = save_snapshot(west, "snapshot.db"), Cluster.of(pods[0])
+    west.api.when_request_is("started", lambda: delayed.append(west.api.config_map))
+    request = request_and_kill_command(west, snapshot)
+    wait_until(lambda: json.loads(pods[1].probe("/status")[1] or "{}").get("restore", {}).get("bootstraps"), "the second pod reports the earlier phase")
+    repeated = west.exec(pods[0], "restore", snapshot, "--yes", "--timeout=3s")
+    assert west.request["id"] == request and b"the restore continues" in repeated.stderr, repeated
+    delayed.clear()
+    assert west.exec(pods[0], "restore", snapshot, "--yes").returncode == 0
+    assert_replaced(original, pods, has=["kept", "after-the-restore"])
+
+
+@pytest.mark.slow
+def test_run_again_while_the_restored_cluster_has_no_quorum(bed, deploy):
+    """--allow-older was given for the first restore. It is no consent to lose the writes since then."""
+    pods = bed.set(2)
+    west, snapshot, _ = start_with_snapshot(deploy, pods)
+    request = request_and_kill_command(west, snapshot)
+    wait_until(lambda: all(map(archives_of, pods)), "both pods have left the old cluster")
+    west.wait_ready().lose_nodes(pods[1])
+    restore = ("restore", "--from", snapshot, "--yes", "--allow-older", "--gone=etcd-1")
+    refused = west.kubectl.usher(*restore)
+    assert refused.outcome == (3, "restore-repeated") and west.request["id"] == request
+    assert "has no quorum" in refused.output and "--again" in refused.output
+    assert west.kubectl.usher(*restore, "--again").outcome == COMPLETE and west.request["id"] != request
+    assert is_archived(pods[0], "after-the-restore")
 
 
 @pytest.mark.slow

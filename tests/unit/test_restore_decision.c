@@ -179,6 +179,7 @@ static void foreign_snapshot(void) { facts.chosen.cluster.value = 0xc9, facts.ch
 static void foreign_endpoint(void) { bench_endpoint(bench, 9, 0xc9, ENDPOINT_SERVING); }
 static void third_is_full(void) { reports[2].abilities = (struct member_abilities){.has_free_bytes = true}; }
 static void third_has_not_joined(void) { bench->record.slot_count = 2; }
+static void third_reports_bootstrap(void) { lose_volume(2), reports[2].bootstraps = true; }
 static void third_has_rejoined(void)
 {
     third_is_unresponsive(), report_data(2, SCENE_REVISION), reports[2].member.value = 0xb2;
@@ -254,6 +255,7 @@ static void rescue_to_target_is_pending(void)
     bench_set(bench->record.restore.location, LOCATION_TEXT_BYTES, RESTORE_VOLUME "pod-2" RESTORE_TARGETED);
 }
 
+static void has_other_sites(void) { bench->record.has_others = true; }
 static void joined(void)
 {
     restored(), bench->record.restore.slot[0] = bench->record.restore.location[0] = '\0', join();
@@ -390,6 +392,7 @@ static const struct row {
     {"restored: written since", {restored, verified, recent, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
     {"joined: interrupted, while the old cluster still runs", {joined, recent, left_cluster_runs}, FOLLOWS},
     {"joined: interrupted, and that cluster has a successor", {joined, recent, east_succeeds}, PASSES},
+    {"joined: interrupted, and no quorum", {joined, recent, second_disaster, has_other_sites}, PASSES},
     {"joined and verified: --join leads back", {joined, recent, verified, left_cluster_runs}, PASSES},
     {"restored: interrupted, and written since", {restored, recent, written_since}, FOLLOWS},
     {"restored: never verified", {restored, written_since}, STEP_REFUSE, REASON_RESTORE_REPEATED},
@@ -463,6 +466,19 @@ static const struct row {
     {"target: the same rescue", {rescue_to_target_is_pending, same_target}, FOLLOWS},
     {"target: a rescue without it", {rescue_to_target_is_pending}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
     {"restored: the next disaster", {restored, verified, second_disaster}, PASSES},
+    {"restored: an outage long after an interrupted run", {restored, second_disaster}, PASSES},
+    {"interrupted: a pod reports the earlier phase", {restored_recently, third_reports_bootstrap}, FOLLOWS},
+    {"interrupted: no quorum yet",
+     {restored_recently, second_disaster, still_waiting},
+     STEP_WAIT,
+     REASON_RESTORE_REPEATED},
+    {"interrupted: no quorum", {restored_recently, second_disaster}, STEP_REFUSE, REASON_RESTORE_REPEATED},
+    {"interrupted: another site has replaced the cluster",
+     {restored_recently, east_succeeds},
+     STEP_REFUSE,
+     REASON_RESTORE_RELATIVE_RUNS},
+    {"interrupted: no quorum, --again", {restored_recently, second_disaster, again}, PASSES},
+    {"interrupted: no quorum, another source", {restored_recently, second_disaster, other_snapshot}, PASSES},
 };
 
 static void row_holds(void **state)

@@ -17,6 +17,11 @@ bool restore_has_quorum(const struct restore_facts *facts)
     return facts->live_revision > 0;
 }
 
+bool restore_may_be_interrupted(const struct restore_facts *facts)
+{
+    return facts->local->record->restore.state != REQUEST_VERIFIED && facts->is_request_recent;
+}
+
 static bool came_from_folder(const struct restore_facts *facts)
 {
     const char *location = facts->local->record->restore.location;
@@ -90,7 +95,7 @@ static bool was_written_since(const struct restore_facts *facts)
 {
     const struct restore_request *request = &facts->local->record->restore;
 
-    if (request->state != REQUEST_VERIFIED && facts->is_request_recent) /* this run completes an interrupted one */
+    if (restore_may_be_interrupted(facts))
         return false;
     return facts->live_revision != request->revision && facts->live_revision != request->min_revision;
 }
@@ -104,8 +109,7 @@ static bool completes_join(const struct restore_facts *facts)
         if (!cluster_id_equals(facts->members.relatives[i].cluster, record->restore.replaces))
             return false; /* the cluster that was joined has been restored since */
     return facts->mode == RESTORE_BY_JOINING && restore_request_joins(&record->restore) &&
-           record->restore.state != REQUEST_VERIFIED && facts->is_request_recent &&
-           !cluster_id_differs(facts->joins, record->cluster);
+           restore_may_be_interrupted(facts) && !cluster_id_differs(facts->joins, record->cluster);
 }
 
 static bool has_folder_advanced(const struct restore_facts *facts)
@@ -121,28 +125,39 @@ static bool is_ambiguous(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local->record;
 
-    if (record->restore.state != REQUEST_VERIFIED && facts->is_request_recent && !all_have_joined(record))
+    if (restore_may_be_interrupted(facts) && !all_have_joined(record))
         return false;
     if (facts->mode == RESTORE_BY_JOINING)
         return !cluster_id_equals(facts->joins, record->cluster) && !completes_join(facts);
     return facts->mode == RESTORE_FROM_SNAPSHOT && (was_written_since(facts) || has_folder_advanced(facts));
 }
 
+/* A reported bootstrap counts only for --join. Our own pods report ours until they have read the new cluster ID. */
 static bool has_cluster_to_join(const struct restore_facts *facts)
 {
-    return facts->members.is_replaced_elsewhere ||
-           (facts->mode == RESTORE_BY_JOINING && facts->members.relative_count > 0 &&
-            !cluster_id_equals(facts->joins, facts->local->record->cluster));
+    const struct restore_members *members = &facts->members;
+
+    if (facts->mode != RESTORE_BY_JOINING)
+        return members->has_successor;
+    return members->is_replaced_elsewhere ||
+           (members->relative_count > 0 && !cluster_id_equals(facts->joins, facts->local->record->cluster));
+}
+
+/* Without a quorum, a second request would discard the writes since the first. A second --join only waits. */
+static bool may_have_restored_cluster(const struct restore_facts *facts)
+{
+    enum restore_phase phase = set_record_restore_phase(facts->local->record);
+
+    return (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) &&
+           (restore_has_quorum(facts) || (facts->mode != RESTORE_BY_JOINING && restore_may_be_interrupted(facts)));
 }
 
 struct restore_decision restore_with_earlier_request(const struct restore_facts *facts)
 {
-    enum restore_phase phase = set_record_restore_phase(facts->local->record);
     bool is_pending =
         set_record_restore_is_pending(facts->local->record) && !is_gone(facts, facts->local->record->restore.slot);
-    bool is_restored = (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) &&
-                       restore_has_quorum(facts) && !facts->is_again &&
-                       (completes_join(facts) || !has_cluster_to_join(facts));
+    bool is_restored =
+        may_have_restored_cluster(facts) && !facts->is_again && (completes_join(facts) || !has_cluster_to_join(facts));
     enum tri is_same = is_same_restore(facts);
 
     if (is_abandoned(facts))
@@ -153,6 +168,8 @@ struct restore_decision restore_with_earlier_request(const struct restore_facts 
         return step(STEP_STAGE, REASON_RESTORE_IN_PROGRESS, NULL);
     if (is_same == TRI_NO)
         return refuse(REASON_RESTORE_IN_PROGRESS);
+    if (is_restored && !restore_has_quorum(facts)) /* an election, a slow response, or the next outage */
+        return step(facts->is_wait_over ? STEP_REFUSE : STEP_WAIT, REASON_RESTORE_REPEATED, NULL);
     return is_restored && is_ambiguous(facts) ? refuse(REASON_RESTORE_REPEATED)
                                               : step(STEP_FOLLOW, REASON_RESTORE_IN_PROGRESS, NULL);
 }

@@ -261,12 +261,13 @@ void restore_members_gather(const struct set_record *record, const struct cluste
 
     out->list.count = out->relative_count = 0;
     out->min_revision = 0;
-    out->is_incomplete = out->is_replaced_elsewhere = out->may_lack_pods = false;
+    out->is_incomplete = out->has_successor = out->is_replaced_elsewhere = out->may_lack_pods = false;
     for (size_t i = 0; i < answers->count; i++) {
         const struct volume_report *volume = &answers->volumes[i];
         out->min_revision = volume->min_revision > out->min_revision ? volume->min_revision : out->min_revision;
-        out->is_replaced_elsewhere |= volume_report_replaced(volume, record->cluster) ||
-                                      (volume->bootstraps && !set_record_has_id(record, volume->member));
+        out->has_successor |= volume_report_replaced(volume, record->cluster);
+        out->is_replaced_elsewhere |=
+            out->has_successor || (volume->bootstraps && !set_record_has_id(record, volume->member));
         add_relative(record, volume, out);
     }
     if (record->state != RECORD_CLUSTER) {

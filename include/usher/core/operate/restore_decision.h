@@ -53,7 +53,7 @@ struct restore_facts {
     const struct join_facts *local;
     bool is_staged;
     bool has_request_file;        /* the snapshot of the record's request is on this volume */
-    bool is_request_recent;       /* it was made within the last hour; a wrong clock changes only the exit code */
+    bool is_request_recent;       /* it was made within the last hour, by the clocks of its pod and this one */
     struct restore_source chosen; /* its name is set before it is staged, its revision afterwards */
 
     uint64_t live_revision;  /* of the recorded cluster, if it has a quorum and reports it; else 0 */
@@ -103,3 +103,6 @@ struct restore_decision restore_follow(const struct restore_progress *progress);
 /* True if the recorded cluster has a quorum, even if it refuses the agent's login, so that its revision is unknown.
  * False for zeroed facts. */
 bool restore_has_quorum(const struct restore_facts *facts);
+
+/* True if the record's request is recent and no command has verified it, so this run may repeat an interrupted one. */
+bool restore_may_be_interrupted(const struct restore_facts *facts);

@@ -39,7 +39,8 @@ struct restore_members {
     struct member_list list; /* a member known only by its slot or URL has a made-up ID */
     struct member_facts of[MEMBERS_MAX];
     uint64_t min_revision; /* the highest lower bound for revisions that an agent of any site has in its set record */
-    bool is_replaced_elsewhere; /* an agent of another set has replaced the cluster, or is about to */
+    bool has_successor;    /* an agent of another set has replaced the cluster */
+    bool is_replaced_elsewhere; /* it has, or an agent without one of our members reports a bootstrap */
     bool is_incomplete;         /* there are more than MEMBERS_MAX */
     bool may_lack_pods;         /* no member list is left, and the wanted pods are unknown */
     size_t relative_count;      /* without those that have stopped to join another */

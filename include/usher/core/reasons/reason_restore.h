@@ -37,8 +37,9 @@
       "--gone=POD to stop waiting for it")                                                                             \
     X(249, RESTORE_COMPLETE, "restore-complete", "Restore", "the restore is complete", NO_REMEDY)                      \
     X(250, RESTORE_REPEATED, "restore-repeated", "Restore", "this cluster was already restored from that source",      \
-      "`kubectl usher restore --wait` verifies that restore. To restore once more, from what the source holds now, "   \
-      "run the same command with --again")                                                                             \
+      "if the cluster has a quorum or can regain it, `kubectl usher restore --wait` verifies that restore. To "        \
+      "restore once more, from what the source holds now, and give up the writes since then, run the same command "    \
+      "with --again")                                                                                                  \
     X(251, RESTORE_AWAITS_SITE, "restore-awaits-site", "Restore",                                                      \
       "all members of this site have stopped, and are waiting for the restored cluster",                               \
       "run the restore at the site that has the snapshot; then `kubectl usher restore --wait` here verifies that the " \
