@@ -1,11 +1,15 @@
 """A cluster that moves house: stretch it over a second set, move the leader, let the first set leave, while a client writes."""
+import contextlib
+import http.client
 import json
 import os
+import signal
 import subprocess
 
 import pytest
 from bed import Writer, call
 from bed.bed import USHER
+from bed.kube_api import is_open
 from bed.network import is_possible
 from bed.process import wait_until
 from test_tls_and_auth import secret  # noqa: F401
@@ -42,6 +46,24 @@ def next_step(pod, *words):
                                "USHER_SET_RECORD": f"file:{pod.bed.record_path(pod.set_name)}"})
     print(words, done.stdout)
     return done.stdout
+
+
+def test_no_step_relies_on_a_stopping_member_of_the_target(bed):
+    """A client's watch keeps a stopping etcd voting for some seconds."""
+    west = bed.grow(bed.set(1))
+    east = bed.set(2, "east", join=west, bootstrap="never")
+    for pod in east:
+        pod.start_and_wait()
+
+    def next_reason():
+        return json.loads(next_step(east[0], "source=1:1:agent", "target=2:2:agent", "--output=json"))["reason"]
+    wait_until(lambda: next_reason() in ("move-leader", "move-clients"), "the migration can continue")
+    with contextlib.closing(http.client.HTTPConnection(east[1].ip, 2379, timeout=30)) as watch:
+        watch.request("POST", "/v3/watch", '{"create_request":{"key":"AA=="}}')
+        watch.getresponse().readline()
+        east[1].etcd.signal(signal.SIGTERM)
+        wait_until(lambda: not is_open(east[1].ip), "the client port is closed")
+        assert next_reason() == "move-not-healthy"
 
 
 @pytest.mark.one_version

@@ -461,6 +461,21 @@ static void only_members_of_the_source_are_removed(void **state)
     check(MIGRATE_WAIT, REASON_MOVE_LEAVING, 0, 0);
 }
 
+/* It still votes while it waits for its watches. Once it exits, two of the four voters would be down. */
+static void the_source_stays_while_a_member_of_the_target_is_stopping(void **state)
+{
+    (void)state;
+    begin(1, 3, 0);
+    admin_simulate_leader(command, (struct member_id){NEW});
+    facts.source = (struct migrate_site){1, 3, false};
+    facts.clients_have_moved = true;
+    command->usher.view.endpoints[3] =
+        (struct endpoint_view){.address = "http://22:2379", .state = ENDPOINT_UNREACHABLE, .reach = REACH_REFUSED};
+    check(MIGRATE_WAIT, REASON_MOVE_NOT_HEALTHY, 0, 0);
+    command->usher.view.endpoints[3].reach = REACH_TIMEOUT;
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 0, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -481,6 +496,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_source_that_was_scaled_down_with_its_members_is_accepted, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_last_pod_without_an_agent_stops_if_a_quorum_remains, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_members_of_the_source_are_removed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_source_stays_while_a_member_of_the_target_is_stopping, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -62,9 +62,10 @@ static struct migrate_decision scale_up_target(const struct migrate_facts *facts
 static bool target_is_healthy(const struct migrate_facts *facts)
 {
     const struct member_list *list = &facts->observed->view->list;
+    const struct quorum_health health = cluster_lasting_health(facts->observed);
 
     for (size_t i = 0; i < list->count; i++)
-        if (!migrate_is_source(facts, list->members[i].id) && !facts->observed->health.is_healthy[i])
+        if (!migrate_is_source(facts, list->members[i].id) && !health.is_healthy[i])
             return false;
     return true;
 }
