@@ -173,6 +173,7 @@ static void a_comparison_needs_every_other_voter(void **state)
 
     (void)state;
     assert_int_equal(disk_slowest_other(&list, reports, (struct member_id){1}), 5);
+    assert_int_equal(disk_slowest_other(&list, reports, (struct member_id){2}), 9);
     reports[2].disk.fsync_us = 0;
     assert_int_equal(disk_slowest_other(&list, reports, (struct member_id){1}), 0);
 }

@@ -28,6 +28,11 @@ static void an_agent_has_another_cluster(struct bench *b)
 static void snapshot_is_too_new(struct bench *b) { permitted(b), b->facts.restore = RESTORE_TOO_NEW; }
 static void state_is_unreadable(struct bench *b) { permitted(b), b->facts.volume.is_readable = TRI_NO; }
 static void data_of_another_cluster(struct bench *b) { permitted(b), b->facts.wal.cluster.value = BENCH_OTHER_CLUSTER; }
+static void only_the_state_file_names_the_cluster(struct bench *b)
+{
+    permitted(b), (void)set_record_replace(&b->record);
+    b->facts.wal.cluster.value = 0, b->facts.volume.cluster.value = BENCH_CLUSTER;
+}
 static void no_record(struct bench *b) { permitted(b), b->facts.record = NULL; }
 static void replaced(struct bench *b) { permitted(b), (void)set_record_replace(&b->record); }
 static void replaced_without_the_setting(struct bench *b) { replaced(b), b->facts.settings.restores = false; }
@@ -58,6 +63,7 @@ static const struct join_case cases[] = {
     CASE(data_of_another_cluster, REFUSE, FOREIGN_CLUSTER, 0xa0, 0xc2, ""),
     CASE(no_record, START, START_UNSEEN, 0xa0, 0xc1, ""),
     CASE(replaced, ARCHIVE, ARCHIVE_REPLACED, 0xa0, 0xc1, ""),
+    CASE(only_the_state_file_names_the_cluster, ARCHIVE, ARCHIVE_REPLACED, 0xa0, 0, ""),
     CASE(replaced_without_the_setting, WAIT, RESTORE_UNSAID, 0xa0, 0xc1, ""),
     CASE(replaced_with_only_a_plan, WAIT, RESTORE_UNSAID, 0xa0, 0xc1, ""),
     CASE(replaced_but_has_a_quorum, START, START_LISTED, 0xa0, 0xc1, ""),

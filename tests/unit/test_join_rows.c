@@ -121,6 +121,20 @@ static void an_unrecorded_member_counts_only_if_it_may_be_of_our_set(void **stat
     }
 }
 
+static void an_unrecorded_first_pod_may_have_data(void **state)
+{
+    struct bench *bench = bench_new();
+
+    (void)state;
+    record_slots(bench, "o");
+    bench_set(bench->facts.settings.peer_urls.url[0], URL_BYTES, "http://pod-1.here:2380");
+    bench_set(bench->record.endpoints[0], URL_BYTES, "http://pod-0.here:2379");
+    bench->record.endpoint_count = 1;
+    bench->record.has_others = true;
+    assert_false(join_set_has_no_data(&bench->facts));
+    free(bench);
+}
+
 static void members_that_resolve_to_our_address_are_here(void **state)
 {
     struct bench *bench = bench_new();
@@ -158,6 +172,7 @@ int main(void)
         cmocka_unit_test(only_slots_with_a_member_identify_a_statefulset),
         cmocka_unit_test(a_cluster_may_be_forgotten_if_no_other_slot_has_its_data),
         cmocka_unit_test(an_unrecorded_member_counts_only_if_it_may_be_of_our_set),
+        cmocka_unit_test(an_unrecorded_first_pod_may_have_data),
         cmocka_unit_test(members_that_resolve_to_our_address_are_here),
         cmocka_unit_test(the_expected_size_is_the_leaders_or_else_the_largest),
     };

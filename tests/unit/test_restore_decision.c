@@ -440,6 +440,7 @@ static const struct row {
     {"bootstrapping: no --join", {begun, join}, STEP_REFUSE, REASON_RESTORE_IN_PROGRESS},
     {"bootstrapping: ask the claimant", {begun_by_third}, STEP_ELSEWHERE, REASON_RESTORE_IN_PROGRESS},
     {"bootstrapping: the claimant is gone", {begun_by_third, third_is_gone}, PASSES},
+    {"bootstrapping: no wait for the node of the claimant", {begun_by_third, third_is_lost, third_is_ready}, PASSES},
     {"restored: the same", {restored, verified}, FOLLOWS},
     {"restored: --again", {restored, again}, PASSES},
     {"restored: another", {restored, other_snapshot, similar_folder}, PASSES},

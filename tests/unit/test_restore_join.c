@@ -53,6 +53,9 @@ static void a_wait_ends_only_while_no_other_site_relies_on_it(void **state)
     assert_false(restore_join_gives_up(&wait, &request, &members, 6)); /* it cannot read its record */
     members.of[1].has_withdrawn = true;
     assert_true(restore_join_gives_up(&wait, &request, &members, 6));
+    members.of[1].presence = PRESENCE_ETCD_ONLY; /* its silent agent may have made another request */
+    assert_false(restore_join_gives_up(&wait, &request, &members, late_ms));
+    members.of[1].presence = PRESENCE_AGENT;
     request.id[0] = '2';
     assert_false(restore_join_gives_up(&wait, &request, &members, late_ms));
 }

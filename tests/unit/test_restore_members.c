@@ -321,6 +321,19 @@ static void every_agent_counts_for_the_minimum_revision_and_a_restore_elsewhere(
     assert_true(members.min_revision == 91 && members.is_replaced_elsewhere);
 }
 
+/* A site that waits to join ends its wait by these two facts. */
+static void a_member_has_the_restore_state_that_its_agent_reports(void **state)
+{
+    struct volume_report *report = answer("http://a", "a", 0xa0, true);
+
+    (void)state;
+    gather();
+    assert_false(members.of[0].is_started || members.of[0].has_withdrawn);
+    report->is_started = report->has_withdrawn = true;
+    gather();
+    assert_true(members.of[0].is_started && members.of[0].has_withdrawn);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -338,6 +351,7 @@ int main(void)
         cmocka_unit_test_setup(an_abandoned_cluster_has_the_members_of_the_earlier_request, set_up),
         cmocka_unit_test_setup(members_beyond_the_limit_make_the_list_incomplete, set_up),
         cmocka_unit_test_setup(every_agent_counts_for_the_minimum_revision_and_a_restore_elsewhere, set_up),
+        cmocka_unit_test_setup(a_member_has_the_restore_state_that_its_agent_reports, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

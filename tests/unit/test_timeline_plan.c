@@ -216,6 +216,7 @@ static void a_time_is_located_unless_it_is_in_a_gap(void **state)
         {"the first shipper's segment is read", "a10@1 a11-20@4 a15-30@9 a21-25@6", "read 21: 20"},
         {"a later shipper's clock is behind", "a10@1 a11-20@4 a21-30@6 a31-40@2", "read 21: 20"},
         {"after the last segment", "a10@1 a11-20@4", "20 open"},
+        {"another cluster's segment does not count", "a10@1 a11-20@4 b11-30@4", "20 open"},
         {"a later snapshot shows an idle cluster", "a10@1 a11-20@4 a20@6", "20 confirmed"},
         {"a later snapshot has unshipped changes", "a10@1 a11-20@4 a25@6", "20 unknown"},
         {"a truncated last segment", "a10@1 a11-20@4 a21-30@6!", "20 unknown"},
