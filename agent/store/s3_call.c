@@ -277,7 +277,7 @@ bool s3_set_common_options(CURL *easy, const struct s3_access *access, char prob
            (access->cacert[0] == '\0' || curl_easy_setopt(easy, CURLOPT_CAINFO, access->cacert) == CURLE_OK) &&
            curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, problem) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, &problem[0]) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_USERAGENT, "etcd-usher") == CURLE_OK;
 }
 
