@@ -112,6 +112,7 @@ def main():
     parser.add_argument("--restore-megabytes", type=int, help="the data size of figure p (default: 1000; with --quick, 50)")
     options = parser.parse_args()
     wanted, table, bare = set(options.only.split(",")), Table(), build_bare()
+    os.sync()  # the pages of a program that was just linked count as its private memory until they are written
     if wanted & set("abh"):
         bench_starts(table, wanted, options.quick, bare)
     if wanted & set("de"):
