@@ -9,11 +9,13 @@ descendants_of() { # PID
 kill_with_children() { kill "$1" $(descendants_of "$1") 2>/dev/null; } # PID
 
 within_seconds() ( # LIMIT COMMAND...
-    end=$((SECONDS + $1))
+    end=$((SECONDS + $1)) is_interrupted=''
     shift
+    trap 'is_interrupted=yes' INT # before the command starts, or Ctrl-C could leave it running without a parent
     "$@" </dev/null 9>&- &
     child=$!
     trap 'kill_with_children "$child"; exit 130' INT
+    [ -z "$is_interrupted" ] || { kill_with_children "$child"; exit 130; }
     while kill -0 "$child" 2>/dev/null; do
         [ "$SECONDS" -lt "$end" ] || kill_with_children "$child"
         sleep 0.1
