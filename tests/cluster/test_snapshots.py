@@ -90,8 +90,11 @@ def test_to_a_bucket(bed, s3):
         call(pod.client, "/v3/kv/put", {"key": encode(f"large-{i}"), "value": base64.b64encode(os.urandom(1_000_000)).decode()})
     wait_until(lambda: not told(pod)["is_taking"], "one that began meanwhile is done")
     s3.bytes_a_second = 100_000
-    taken, asked = len(s3.objects["backups"]), len(s3.requests)
-    wait_until(lambda: len(s3.requests) > asked, "the next one is under way")
+
+    def streams():
+        return (pod.folder / "etcd.log").read_text().count("sending database snapshot to client")
+    taken, streamed = len(s3.objects["backups"]), streams()
+    wait_until(lambda: streams() > streamed, "etcd sends the next snapshot")
     began = time.monotonic()
     done = subprocess.run(["etcdctl", f"--endpoints={pod.client}", "--command-timeout=100s", "defrag"], env={**os.environ, "ETCDCTL_API": "3"},
                           capture_output=True, text=True, timeout=110)
