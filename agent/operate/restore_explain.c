@@ -295,7 +295,7 @@ static void add_evidence(struct message *message, const struct restore_run *run,
         message_seen(message, "requested %s ago, from %s", restore_age_text(request->at_s, age),
                      request->location[0] != '\0' ? request->location : "the cluster of another site");
         if (decision->reason == REASON_RESTORE_REPEATED && !restore_has_quorum(&run->facts))
-            message_seen(message, "; this run restored nothing, and the restored cluster has no quorum");
+            message_seen(message, "; this run restored nothing, and reached no quorum of the restored cluster");
         else if (decision->reason == REASON_RESTORE_REPEATED)
             message_seen(message, "; this run restored nothing, and the cluster is now at revision %" PRIu64,
                          run->facts.live_revision);

@@ -135,7 +135,7 @@ def test_run_again_while_the_restored_cluster_has_no_quorum(bed, deploy):
     restore = ("restore", "--from", snapshot, "--yes", "--allow-older", "--gone=etcd-1")
     refused = west.kubectl.usher(*restore)
     assert refused.outcome == (3, "restore-repeated") and west.request["id"] == request
-    assert "has no quorum" in refused.output and "--again" in refused.output
+    assert "reached no quorum" in refused.output and "--again" in refused.output
     assert west.kubectl.usher(*restore, "--again").outcome == COMPLETE and west.request["id"] != request
     assert is_archived(pods[0], "after-the-restore")
 
