@@ -7,17 +7,14 @@ from pathlib import Path
 import pytest
 
 sys.path.insert(0, str(Path(__file__).parent))
-from bed import VERSIONS, Bed  # noqa: E402
+from bed import Bed  # noqa: E402
 from bed.network import Network  # noqa: E402
 from bed.process import IS_SAMPLE  # noqa: E402
+from bed.selection import pytest_configure, pytest_generate_tests, scenario_of  # noqa: E402, F401
 
-PART, PARTS = map(int, os.environ.get("USHER_PART", "1/1").split("/"))  # "2/4": the second quarter of a run that is too long for one
+PART = os.environ.get("USHER_PART", "1/1")  # "2/4": the second quarter of a run that is too long for one
+SLOW_PART = os.environ.get("USHER_SLOW_PART")  # the same for the slow scenarios of a sample, which otherwise has none
 LONG = ("test_kill_points", "test_import_v2", "test_plugin", "test_restore")  # files with scenarios of a minute and more
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "slow: not in the sample")
-    config.addinivalue_line("markers", "one_version: the scenario chooses its versions itself")
 
 
 def place(item):
@@ -26,12 +23,21 @@ def place(item):
     return zlib.crc32(item.nodeid.encode()) % 1000 // (2 if is_long else 1)
 
 
+def is_in_part(item, part):
+    number, count = map(int, part.split("/"))
+    return zlib.crc32(scenario_of(item).encode()) // 1000 % count == number - 1
+
+
+def is_selected(item):
+    if IS_SAMPLE and item.get_closest_marker("builds_tools"):
+        return False
+    if IS_SAMPLE and item.get_closest_marker("slow"):
+        return SLOW_PART is not None and is_in_part(item, SLOW_PART)
+    return is_in_part(item, PART)
+
+
 def pytest_collection_modifyitems(items):
-    items.sort(key=place)
-    items[:] = [item for item in items if zlib.crc32(item.nodeid.encode()) // 1000 % PARTS == PART - 1]
-    for item in items:
-        if IS_SAMPLE and item.get_closest_marker("slow"):
-            item.add_marker(pytest.mark.skip(reason="slow: left to the full run"))
+    items[:] = sorted(filter(is_selected, items), key=place)
 
 
 def pytest_terminal_summary(terminalreporter):
@@ -39,16 +45,6 @@ def pytest_terminal_summary(terminalreporter):
     reasons = collections.Counter(report.longrepr[2].removeprefix("Skipped: ") for report in terminalreporter.stats.get("skipped", []))
     for reason, count in sorted(reasons.items()):
         terminalreporter.write_line(f"not run: {count} ({reason})")
-
-
-def pytest_generate_tests(metafunc):
-    if "bed" in metafunc.fixturenames:
-        versions = VERSIONS
-        if metafunc.definition.get_closest_marker("one_version"):
-            versions = VERSIONS[:1]
-        elif IS_SAMPLE:  # a scenario always meets the same version: by its name, not by chance
-            versions = [VERSIONS[sum(map(ord, metafunc.function.__name__)) % len(VERSIONS)]]
-        metafunc.parametrize("bed", versions, indirect=True)
 
 
 @pytest.hookimpl(hookwrapper=True)

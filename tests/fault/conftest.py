@@ -5,6 +5,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 from bed import Bed  # noqa: E402
+from bed.selection import pytest_configure, pytest_generate_tests  # noqa: E402, F401
 
 
 def pytest_terminal_summary(terminalreporter):
@@ -16,7 +17,7 @@ def pytest_terminal_summary(terminalreporter):
 
 
 @pytest.fixture
-def bed():
-    bed = Bed("3.4")
+def bed(request):
+    bed = Bed(request.param)
     yield bed
     bed.close()

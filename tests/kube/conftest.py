@@ -26,6 +26,7 @@ def pytest_configure(config):
     if HALF and HALF not in HALVES:
         raise pytest.UsageError(f"USHER_HALF is {HALF!r}; it can be 1 or 2")
     config.addinivalue_line("markers", "slow: not in the sample that `make test-kube` runs; `make test-kube-all` does")
+    config.addinivalue_line("markers", "extended: left to `make check-extended`")
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -5,14 +5,11 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 from bed import Bed  # noqa: E402
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "slow: not in the sample")
+from bed.selection import pytest_configure, pytest_generate_tests  # noqa: E402, F401
 
 
 @pytest.fixture
-def bed():
-    bed = Bed("3.4")
+def bed(request):
+    bed = Bed(request.param)
     yield bed
     bed.close()

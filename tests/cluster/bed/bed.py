@@ -10,11 +10,12 @@ import http.client
 from pathlib import Path
 
 from .client import Writer, call, encode, read_keys
-from .process import Process, wait_until
+from .process import Process, WaitExpired, wait_until
 
 ROOT = Path(__file__).resolve().parents[3]
 BUILD = Path(os.environ.get("USHER_BUILD_DIR", ROOT / "build/release"))
-VERSIONS = os.environ.get("USHER_VERSIONS", "3.4").split(",")  # of etcd, that this run has
+DEFAULT_VERSION = "3.6"  # of etcd in the chart
+VERSIONS = os.environ.get("USHER_VERSIONS", "3.4,3.5,3.6,3.7").split(",")  # of etcd, that this run has
 USHER, LAUNCHER = BUILD / "etcd-usher", BUILD / "etcd-usher-exec"
 # etcd's last word when it joins a cluster that is a moment old and, under load, has not agreed on its version yet. The kubelet starts it again.
 UNDECIDED = "incompatible with current running cluster"
@@ -213,7 +214,7 @@ class Pod:
 
 
 class Bed:
-    def __init__(self, version="3.4"):
+    def __init__(self, version=DEFAULT_VERSION):
         self.version = version
         self.folder = Path(tempfile.mkdtemp(prefix="usher-bed-"))
         self.block = self._take_block()
@@ -273,7 +274,7 @@ class Bed:
         for _ in range(3):
             call(pods[0].client, "/v3/kv/put", {"key": encode("settle"), "value": encode("x")})
         wait_until(lambda: len({pod.status()["raftAppliedIndex"] for pod in pods}) == 1, "all have applied the same")
-        wait_until(lambda: unless_refused(lambda: self.same_hash(pods)), "all members' hashes equal")
+        self.check_hashes(pods)
 
     def members(self, pod):
         call(pod.client, "/v3/kv/range", {"key": "YQ==", "count_only": True})
@@ -291,7 +292,7 @@ class Bed:
         assert sorted(url for member in members for url in member["peerURLs"]) == sorted(pod.peer for pod in pods)
         assert not [member for member in members if member.get("isLearner") or not member.get("clientURLs")]
         assert len({pod.status()["header"]["cluster_id"] for pod in pods}) == 1
-        wait_until(lambda: unless_refused(lambda: self.same_hash(pods)), "all members' hashes equal")
+        self.check_hashes(pods)
         if writer is not None:
             lost = set(writer.acknowledged) - read_keys(pods[0].client)
             assert not lost, f"{len(lost)} of {len(writer.acknowledged)} acknowledged writes are lost: {sorted(lost)[:5]}"
@@ -299,6 +300,19 @@ class Bed:
             assert pod.launch()["state"] == "start" and pod.launch()["initial-cluster-state"] == "existing"
         founded = {json.loads(path.read_text())["cluster-id"] for path in (self.folder / "shared").glob("*.json") if path.suffix == ".json"}
         assert len(founded) == 1, f"more than one cluster ID was ever recorded: {founded}"
+
+    def check_hashes(self, pods):
+        """Hashes differ for a moment if the members compact at different times. A difference that lasts is a failed assertion, and is never retried."""
+        verdicts = []
+
+        def are_equal():
+            verdicts.append(unless_refused(lambda: self.same_hash(pods)))
+            return verdicts[-1]
+        try:
+            wait_until(are_equal, "all members' hashes equal")
+        except WaitExpired:
+            assert False not in verdicts, "the members' data has different hashes"
+            raise
 
     @staticmethod
     def same_hash(pods):

@@ -10,6 +10,10 @@ IS_SAMPLE = os.environ.get("USHER_SAMPLE") == "1"  # a run against the clock, as
 THRIFTY_GO = {"GOMAXPROCS": "1", "GOGC": "400"}
 
 
+class WaitExpired(Exception):
+    """Something did not happen in time. A busy machine can cause this, so CI may retry the test. It never retries a failed assertion."""
+
+
 class Process:
     def __init__(self, args, log, env):
         self.log = log
@@ -64,7 +68,8 @@ def wait_until(condition, what, limit=60.0, every=0.05):
         value = condition()
         if value:
             return value
-        assert time.monotonic() < deadline, f"waited {limit:.0f} s in vain: {what() if callable(what) else what}"
+        if time.monotonic() >= deadline:
+            raise WaitExpired(f"waited {limit:.0f} s in vain: {what() if callable(what) else what}")
         time.sleep(every)
 
 
