@@ -14,6 +14,7 @@ from test_tls_and_auth import enable_auth, secret  # noqa: F401 (secret is a fix
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("secret")]
 DRAINING = "draining etcd"
+drains = pytest.mark.versions("3.5", "3.6", "3.7")  # 3.4 is not drained
 
 
 def start(bed, api, size, remaining, scheme):  # noqa: F811
@@ -32,12 +33,6 @@ def start(bed, api, size, remaining, scheme):  # noqa: F811
             enable_auth(pod)
     api.replicas = remaining
     return pods
-
-
-@pytest.fixture
-def drains(bed):
-    if bed.version == "3.4":
-        pytest.skip("etcd 3.4 is not drained")
 
 
 def accepts_membership_changes(pod):
@@ -71,7 +66,8 @@ def writing_without_pause(pods):
 
 
 @pytest.mark.parametrize("scheme", ["http", "https"])
-def test_no_write_fails_from_five_to_three(bed, api, drains, scheme):  # noqa: F811
+@drains
+def test_no_write_fails_from_five_to_three(bed, api, scheme):  # noqa: F811
     pods = start(bed, api, 5, 3, scheme)
     wait_until(lambda: accepts_membership_changes(pods[0]), "the peers have been connected for 5 s")
     with writing_without_pause([pods[0], *pods[3:]]) as answers:
@@ -82,7 +78,8 @@ def test_no_write_fails_from_five_to_three(bed, api, drains, scheme):  # noqa: F
 
 
 @pytest.mark.parametrize("scheme", ["http", "https"])
-def test_a_drained_etcd_votes_when_another_member_fails(bed, api, drains, scheme):  # noqa: F811
+@drains
+def test_a_drained_etcd_votes_when_another_member_fails(bed, api, scheme):  # noqa: F811
     """The test takes over the stop socket, to freeze the agent between the drain and the removal. Three of four are a quorum."""
     pods = start(bed, api, 4, 3, scheme)
     leaving, path = pods[3], next(pods[3].folder.rglob("etcd.sock"))

@@ -14,10 +14,10 @@ from bed.bed import unless_refused
 from bed.kube_api import is_open
 from bed.process import wait_until
 from bed.stateful_set import environment_of
-from test_drain import DRAINING, accepts_membership_changes, drains, names  # noqa: F401 (drains is a fixture)
+from test_drain import DRAINING, accepts_membership_changes, drains, names
 from test_leave_by_api import api, cluster  # noqa: F401 (api is a fixture)
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("drains")]
+pytestmark = [pytest.mark.slow, drains]
 REFUSED = "unhealthy cluster"
 
 

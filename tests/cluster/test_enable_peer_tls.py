@@ -4,14 +4,11 @@ from bed import call
 from bed.client import encode
 from test_addresses import listed
 from test_tls_and_auth import Authority
-from test_versions import needs
 
 
-@pytest.mark.one_version
+@pytest.mark.versions("3.6", "3.7")  # older versions have no --snapshot-catchup-entries
 def test_a_member_that_needs_a_snapshot_switches_to_tls(bed):
     """The leader sends the snapshot to the registered URL, and the member cannot correct that URL through its own etcd before it has caught up."""
-    needs("3.6")
-    bed.version = "3.6"
     pods, authority = bed.set(3, leave="asked"), Authority(bed.folder, "peers")
     peer = authority.server([*(pod.ip for pod in pods), "127.0.0.1"])
     for pod in pods:

@@ -228,6 +228,7 @@ def test_schedule_retention_and_restore(bed, deploy, key, other):
     for path in filter(os.path.isfile, pod.folder.rglob("*")):
         assert key.private.encode() not in path.read_bytes(), path
 
+    etcd_binary(bed.version, "etcdutl")
     copy, = bed.grow(bed.set(1, "east", restore_from=location, decryption_key=key.file))
     assert "kept" in read_keys(copy.client)
 

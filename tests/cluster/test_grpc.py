@@ -79,19 +79,17 @@ def live_through(bed, pods):
     assert "left" in (leader.folder / "sidecar.log").read_text()
 
 
+@pytest.mark.versions("3.5", "3.6", "3.7")  # 3.4 has no --listen-client-http-urls
 def test_a_port_of_grpc_alone(bed):
     """As of Kubernetes distributions that keep HTTP/1.1 away from etcd's clients."""
-    if bed.version == "3.4":
-        pytest.skip("etcd 3.4 has no --listen-client-http-urls")
     pods = bed.set(3)
     for pod in pods:
         begin_grpc_port(pod, f"http://{pod.ip}:2379")
     live_through(bed, pods)
 
 
+@pytest.mark.versions("3.5", "3.6", "3.7")  # 3.4 has no --listen-client-http-urls
 def test_a_port_of_grpc_alone_with_tls(bed):
-    if bed.version == "3.4":
-        pytest.skip("etcd 3.4 has no --listen-client-http-urls")
     authority = Authority(bed.folder, "ours")
     server = authority.server([bed.address(number) for number in range(1, 5)])
     pods = bed.set(2, cacert=authority.ca, **authority.client("/O=usher"))

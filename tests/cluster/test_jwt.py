@@ -103,9 +103,8 @@ def token_errors(errors):
     return [error for error in errors if "auth" in error or "user name" in error]
 
 
-def needs_login_with_an_invalid_token(bed):
-    if bed.version == "3.4":
-        pytest.skip("etcd 3.4.23 rejects a login that carries an invalid token, so the Go client of 3.6 cannot log in again")
+# etcd 3.4.23 rejects a login that carries an invalid token, so the Go client of 3.6 cannot log in again.
+needs_login_with_an_invalid_token = pytest.mark.versions("3.5", "3.6", "3.7")
 
 
 def test_a_client_outlives_a_join_and_a_rolling_restart(bed):
@@ -145,8 +144,8 @@ def test_a_client_outlives_a_restore(bed, deploy):
         assert [go.ask("watch"), go.ask("event")] == ["ok", "ok"]
 
 
+@needs_login_with_an_invalid_token
 def test_a_running_cluster_switches_by_a_rolling_restart(bed):
-    needs_login_with_an_invalid_token(bed)
     pods = production_pods(bed, 3, [])
     start_with_auth(pods)
     with GoClient(pods) as go:
@@ -164,9 +163,9 @@ def test_a_running_cluster_switches_by_a_rolling_restart(bed):
 
 
 @pytest.mark.parametrize("cause", ["expiry", "user-added"])
+@needs_login_with_an_invalid_token
 def test_an_outdated_token_opens_no_further_watch_on_its_stream(bed, cause):
     """The limit that docs/security.md describes, and its workaround."""
-    needs_login_with_an_invalid_token(bed)
     pod, = production_pods(bed, 1, [jwt_flag(bed, "10s" if cause == "expiry" else "5m")])
     start_with_auth([pod])
     with GoClient([pod]) as go:

@@ -35,9 +35,8 @@ def test_many_removed_members(bed, removals):
     assert facts["members"] == 1 and facts["applied"] > 2 * removals
 
 
+@pytest.mark.versions("3.6", "3.7")  # older versions have no --max-learners
 def test_more_members_than_fit_one_page(bed):
-    if bed.version < "3.6":
-        pytest.skip("etcd 3.6 is the first with --max-learners")
     pod, = bed.set(1, leave="asked")
     pod.etcd_flags = ["--max-learners=50"]
     pod.start_and_wait().sidecar.kill()

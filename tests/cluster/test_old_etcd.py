@@ -28,11 +28,10 @@ def added(pod):
     return [line for line in (pod.folder / "init.log").read_text().splitlines() if '"add-voter"' in line]
 
 
-@pytest.mark.one_version
+@pytest.mark.versions("3.4")
 @pytest.mark.parametrize("machines", [(3, "3.3")], indirect=True)
 def test_to_three_pods(bed, machines):
     """Under a client that writes to all of them. Each newcomer has a vote from its first moment on, so it was tried before, and the next one waits until it is in sync."""
-    bed.version = "3.4"
     writer = Writer(lambda: [machine.client for machine in machines], api="/v3beta")
     writer.start()
     pods = join(bed, machines)
@@ -48,11 +47,10 @@ def test_to_three_pods(bed, machines):
     bed.check(pods)
 
 
-@pytest.mark.one_version
+@pytest.mark.versions("3.4")
 @pytest.mark.parametrize("machines", [(1, "3.3")], indirect=True)
 def test_a_single_member_is_upgraded_first(bed, machines):
     """A second voter that it cannot reach would end its quorum permanently. After the advised upgrade the pod joins as a learner."""
-    bed.version = "3.4"
     machine, = machines
     pod, = bed.set(1, "east", join=machines, bootstrap="never")
     pod.new_life()
@@ -66,11 +64,10 @@ def test_a_single_member_is_upgraded_first(bed, machines):
 
 
 @pytest.mark.slow
-@pytest.mark.one_version
+@pytest.mark.versions("3.4")
 @pytest.mark.parametrize("machines", [(3, "3.3")], indirect=True)
 def test_orders(bed, machines):
     """Old members are asked by gRPC, and do what is asked of them."""
-    bed.version = "3.4"
     pod, leaving = join(bed, machines, 2)
     leaving.stop()
     assert names(bed, pod) == ["etcd-0", "vm-0", "vm-1", "vm-2"], "who leaves is out of the list of old members, too"
@@ -85,11 +82,10 @@ def test_orders(bed, machines):
 
 
 @pytest.mark.slow
-@pytest.mark.one_version
+@pytest.mark.versions("3.4")
 @pytest.mark.parametrize("machines", [(3, "3.2")], indirect=True)
 def test_from_3_2(bed, machines):
     """3.4 may not meet it: nothing is registered, and it is said what comes first. So each machine in turn runs 3.3, while a client writes; then pods join, and leave again."""
-    bed.version = "3.4"
     everywhere = ",".join(f"http://{machine.client}" for machine in machines)
     pods = bed.set(3, "east", join=machines, bootstrap="never")
     before = members(machines[0])

@@ -2,9 +2,11 @@
 import json
 import shutil
 
-from bed import VERSIONS, Writer
+import pytest
+from bed import Writer
 from bed.bed import unless_refused
 from bed.process import wait_until
+from test_versions import needs
 
 
 def give_foreign_volume(pods):
@@ -121,10 +123,11 @@ def test_claim_of_a_lost_volume_waits(bed):
     bed.check(pods)
 
 
+@pytest.mark.versions("3.4", "3.5", "3.6")
 def test_mixed_versions(bed):
     """A set that is being upgraded: an older and a newer minor beside each other."""
-    order = sorted(VERSIONS)
-    newer = order[min(order.index(bed.version) + 1, len(order) - 1)]
+    newer = {"3.4": "3.5", "3.5": "3.6", "3.6": "3.7"}[bed.version]
+    needs(newer)
     pods = bed.grow(bed.set(3, leave="asked"))
     writer = Writer(lambda: [pod.client for pod in pods])
     writer.start()

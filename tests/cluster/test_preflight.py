@@ -12,7 +12,6 @@ from bed.network import is_possible
 from bed.process import Process, wait_until
 from test_names import appear, full_name, grow, name_pod, named_set
 from test_tls_and_auth import Authority, tls_set
-from test_versions import needs
 
 
 def preflight(pod, *words, **variables):
@@ -235,17 +234,12 @@ def test_another_region(bed, network):
     assert stops(preflight(east, "--etcd-flags=--heartbeat-interval=10 --election-timeout=100")) == ["round-trip-over-election"]
 
 
-@pytest.mark.one_version
+@pytest.mark.versions("3.5", "3.6", "3.7")
 def test_one_of_five_is_away(bed):
     """Newer releases take a new member all the same: no reason to stop."""
-    needs("3.6")
-    west = bed.set(5, leave="asked")
-    for pod in west:
-        pod.version = "3.6"
-    bed.grow(west)
+    west = bed.grow(bed.set(5, leave="asked"))
     west[4].kill()
     east = newcomer(bed, west)
-    east.version = "3.6"
     found = preflight(east)
     assert not stops(found) and "voter-spared" in found, found
     east.start_and_wait()

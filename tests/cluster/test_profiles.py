@@ -106,10 +106,14 @@ def stored_voters(pod):
     return json.loads((pod.data / "usher.json").read_text())["voters"]
 
 
-@pytest.fixture(params=PROFILES, ids=lambda profile: "+".join(profile) or "defaults")
+def case_of(profile):
+    """etcd 3.4 has no --listen-client-http-urls."""
+    marks = [pytest.mark.versions("3.5", "3.6", "3.7")] if "grpc-only" in profile else []
+    return pytest.param(profile, id="+".join(profile) or "defaults", marks=marks)
+
+
+@pytest.fixture(params=[case_of(profile) for profile in PROFILES])
 def profile(request, bed):
-    if "grpc-only" in request.param and bed.version == "3.4":
-        pytest.skip("etcd 3.4 has no --listen-client-http-urls")
     if ("ipv6" in request.param and not is_possible()) or ("wal-mount" in request.param and not can_mount()):
         pytest.skip("needs root and namespaces")
     return request.param

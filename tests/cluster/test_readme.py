@@ -10,7 +10,7 @@ import pytest
 from bed.bed import BUILD, ROOT
 
 
-@pytest.mark.one_version
+@pytest.mark.versions("3.4")
 def test_try_it_by_hand(bed):
     """Runs the block unchanged, except for its addresses and directories."""
     text = (ROOT / "README.md").read_text(encoding="utf-8")

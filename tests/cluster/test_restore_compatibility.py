@@ -4,7 +4,6 @@ from bed.client import read_keys
 from bed.process import wait_until
 from bed.restore import Cluster, assert_replaced, deploy_fixture, is_archived, nothing_changes, put, put_on_disk, save_snapshot  # noqa: F401
 from test_rolled_back import programs_of
-from test_versions import needs
 
 pytestmark = [pytest.mark.slow, pytest.mark.one_version]  # building the first release takes a minute
 FIRST_RELEASE, FIRST_WITH_REQUESTS = "e1081cf", "cf6b3d6"
@@ -39,9 +38,8 @@ def restore_then_rescue(west):
 
 
 @pytest.mark.parametrize("old_ordinals", [(0, 1), (0,), (1,)], ids=["all-old", "first-old", "second-old"])
+@pytest.mark.versions("3.6")  # with 3.4, the first release's rescue waits for the members of the cluster that was restored
 def test_new_plugin_and_old_pods(bed, deploy, old_ordinals):
-    needs("3.6")
-    bed.version = "3.6"  # with 3.4, the first release's rescue waits for the members of the cluster that was restored
     west = deploy_with_old_pods(bed, deploy, 2, old_ordinals)
     restore_then_rescue(west)
     assert "etcd-usher.io/restoring" not in west.annotations

@@ -56,6 +56,7 @@ def test_restore_and_rescue_with_a_record_file(bed):
 
 
 @pytest.mark.slow
+@pytest.mark.versions("3.5", "3.6", "3.7")  # 3.4 cannot raise revisions
 def test_a_cluster_that_was_created_from_a_snapshot(bed):
     """Its revisions were raised without a request. The record must remember that, even if all data is lost."""
     etcd_binary(bed.version, "etcdutl")
@@ -65,7 +66,7 @@ def test_a_cluster_that_was_created_from_a_snapshot(bed):
     assert usher(source, "snapshot", snapshot)[0] == 0
     source.kill()
     machine, = bed.grow(bed.set(1, restore_from=f"file:{snapshot}"))
-    wait_until(lambda: "restore" in bed.record() or bed.version == "3.4", bed.record)
+    wait_until(lambda: "restore" in bed.record(), bed.record)
     created = Cluster.of(machine)
     machine.kill()
     machine.lose_volume()

@@ -15,7 +15,6 @@ from test_grpc import begin_grpc_port
 from test_restore_interrupted import assert_old_cluster_continues, start_with_snapshot
 from test_rolled_back import programs_of
 from test_tls_and_auth import Authority, tls_set
-from test_versions import needs
 
 WITHDRAWN = (1, "restore-withdrawn")
 
@@ -122,9 +121,8 @@ def test_with_tls_and_authentication_twice(bed, password_file, deploy):
         assert Cluster.of(pods[1]).id != before.id and "later" not in client.read_keys(pods[1].client)
 
 
+@pytest.mark.versions("3.5", "3.6", "3.7")  # 3.4 has no --listen-client-http-urls
 def test_a_client_port_that_serves_only_grpc(bed, deploy):
-    if bed.version == "3.4":
-        pytest.skip("etcd 3.4 has no --listen-client-http-urls")
     pod, = bed.set(1)
     begin_grpc_port(pod, f"http://{pod.ip}:2379")
     west, snapshot, original = start_with_snapshot(deploy, [pod])
@@ -152,11 +150,9 @@ def test_a_user_without_the_root_role_fails_the_trial(bed, password_file, deploy
     assert_old_cluster_continues(west, original)
 
 
-@pytest.mark.one_version
+@pytest.mark.versions("3.6")
 def test_a_snapshot_that_was_taken_during_a_downgrade(bed, deploy):
     """No member can join while a downgrade is enabled."""
-    needs("3.6")
-    bed.version = "3.6"
     pods = bed.set(2)
     west = deploy(pods).start()
     put(pods[0], "kept")

@@ -14,6 +14,7 @@ import pytest
 from bed import VERSIONS, Bed
 from bed.bed import USHER
 from bed.client import call
+from bed.selection import usual_version
 from history_workload import Workload, assert_snapshot, state_at
 from s3_server import KEY, Refusal, S3Server
 
@@ -119,7 +120,7 @@ class Location:
 
 @pytest.fixture(scope="module", name="history")
 def history_fixture():
-    bed = Bed(VERSIONS[-1])
+    bed = Bed(usual_version(VERSIONS))
     try:
         yield History(bed)
     finally:

@@ -31,10 +31,13 @@ def real_start_runs(pod, command, variables):
         etcd.kill()
 
 
-@pytest.mark.parametrize("case", CASES)
+def case_of(name):
+    """etcd 3.4 has neither --listen-client-http-urls nor --socket-reuse-port."""
+    return pytest.param(name, marks=[pytest.mark.versions("3.5", "3.6", "3.7")] if "http-port" in name or name == "shared-port" else [])
+
+
+@pytest.mark.parametrize("case", [case_of(name) for name in CASES])
 def test_trial_agrees_with_the_real_start(bed, case):
-    if bed.version == "3.4" and ("http-port" in case or case == "shared-port"):
-        pytest.skip("this etcd does not have the flag")
     pod, = bed.set(1)
     pod.new_life()
     flags, variables, runs = CASES[case]

@@ -97,9 +97,8 @@ def test_the_next_run_removes_the_copy_of_a_killed_one(start, bed):
 
 
 @pytest.mark.slow
+@pytest.mark.versions("3.5", "3.6", "3.7")  # 3.4 cannot raise revisions
 def test_a_delete_from_before_a_restore(bed, deploy):
-    if bed.version == "3.4":
-        pytest.skip("etcd 3.4 cannot raise revisions")
     backups, [pod] = bed.folder / "backups", bed.set(1)
     backups.mkdir()
     west = deploy([pod])
