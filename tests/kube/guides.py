@@ -15,7 +15,7 @@ from pathlib import Path
 import yaml
 from lab import make_image, with_libraries
 from lab.image import people
-from release import ROOT
+from release import ROOT, wait_until
 
 READ_ME = ("README.md", "charts/etcd/README.md", "manifests/README.md")
 ALL = (*READ_ME, "docs/across-clusters.md", "docs/applications.md", "docs/backup-restore.md", "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
@@ -117,19 +117,24 @@ class Walk:
         return subprocess.run(["bash", "-euo", "pipefail", "-c", text], cwd=self.folder, env={**os.environ, **self.env}, capture_output=True,
                               text=True, timeout=self.limit, check=False)
 
-    def run(self, where, **words):
-        """All lines of the block, each by the shell of a person: an exit status other than 0 fails, and so does what is shown and not seen."""
+    def run(self, where, wait_s=0, **words):
+        """All lines of the block, each by the shell of a person: an exit status other than 0 fails, and so does what is shown and not seen.
+        With `wait_s`, a block that only reads is repeated for up to that long, until it prints what is shown."""
         self.words.update(words)
         block = self.guide.block(where)
         print(f"\n== {self.guide.name}: {where}")
         text = self.filled("\n".join(block.lines))
         left = [word for word in self.guide.words if re.search(rf"(?<![A-Z_-]){word}(?![A-Z_]|-[A-Z])", text)]
         assert not left, f"nothing was put in the place of {left} in: {text}"
-        done = self.shell(text)
-        said = self.said = done.stdout + done.stderr
-        print(f"{text}\n{said}")
+
+        def attempt():
+            done = self.shell(text)
+            self.said = done.stdout + done.stderr
+            print(f"{text}\n{self.said}")
+            missing = [line for line in block.shown if line.strip() not in ("", "...") and not is_seen(self.filled(line), self.said)]
+            return None if wait_s and missing else (done, self.said, missing)
+        done, said, missing = wait_until(attempt, lambda: f"{self.guide.name}: {where} prints {block.shown}, and not: {self.said}", wait_s, 1)
         assert done.returncode == 0, f"{self.guide.name}: {where}: exit status {done.returncode}\n{text}\n{said}"
-        missing = [line for line in block.shown if line.strip() not in ("", "...") and not is_seen(self.filled(line), said)]
         assert not missing, f"{self.guide.name}: {where}: not seen: {missing}\nbut: {said}"
         key = (self.guide.name, where)
         self.ran[key] = self.ran.get(key, 0) + 1

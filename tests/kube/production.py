@@ -9,10 +9,11 @@ from lab.machine import command
 from lab.pki import KEY
 
 PASSWORD = "pass word"
+ELECTION_TIMEOUT_MS = 2000
 VALUES = {
     "tls": {"client": {"enabled": True, "existingSecret": "server", "clientCertAuth": True}, "peer": {"enabled": True, "existingSecret": "peer"}},
     "auth": {"enabled": True, "existingSecret": "root"},
-    "extraEnv": [{"name": "ETCD_HEARTBEAT_INTERVAL", "value": "200"}, {"name": "ETCD_ELECTION_TIMEOUT", "value": "2000"},
+    "extraEnv": [{"name": "ETCD_HEARTBEAT_INTERVAL", "value": "200"}, {"name": "ETCD_ELECTION_TIMEOUT", "value": str(ELECTION_TIMEOUT_MS)},
                  {"name": "ETCD_BCRYPT_COST", "value": "4"}],
 }
 

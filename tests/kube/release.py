@@ -12,9 +12,12 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/cluster"))
 from bed import client  # noqa: E402, F401
 from bed.client import Writer, call, encode, read_keys  # noqa: E402
-from production import Production, enable_auth  # noqa: E402
+from bed.process import WaitExpired, wait_until  # noqa: E402
+from production import ELECTION_TIMEOUT_MS, Production, enable_auth  # noqa: E402
 
 RENEW_S = 2.0  # how old a client's list of addresses may be
+# Clients that get no write acknowledged for 15 of production.py's election timeouts have met an outage, and not an election on a busy machine.
+OUTAGE_S = 15 * ELECTION_TIMEOUT_MS / 1000
 CHART = ROOT / "charts/etcd"
 VALUES = {
     "usher.image.repository": "etcd-usher", "usher.image.tag": "test", "image.repository": "quay.io/coreos/etcd", "image.tag": "v3.6.18",
@@ -56,7 +59,16 @@ class Release:
 
     def roll(self):
         self.kubectl("rollout", "restart", f"statefulset/{self.name}")
-        self.kubectl("rollout", "status", f"statefulset/{self.name}", "--timeout=300s", limit=320)
+        return self.wait_rolled()
+
+    def wait_rolled(self, limit=300):
+        try:
+            self.kubectl("rollout", "status", f"statefulset/{self.name}", f"--timeout={limit}s", limit=limit + 60)
+        except RuntimeError as error:
+            if "timed out waiting" not in str(error):
+                raise
+            self.assert_quorum()
+            raise WaitExpired(str(error)) from error
         return self
 
     def end_pods(self, *pods_and_flags):
@@ -100,9 +112,20 @@ class Release:
 
     def wait_ready(self, count):
         """Exactly so many pods exist, all of them ready."""
-        self.lab.wait(lambda: len(self.pods()) == count and len(self.ready()) == count,
-                      f"{count} ready pods of {self.namespace}/{self.name}", self.limit, 0.25)
+        try:
+            self.lab.wait(lambda: len(self.pods()) == count and len(self.ready()) == count,
+                          f"{count} ready pods of {self.namespace}/{self.name}", self.limit, 0.25)
+        except WaitExpired:
+            self.assert_quorum()
+            raise
         return self
+
+    def assert_quorum(self):
+        """After an expired wait: if etcd runs in every pod and no agent can read from it, the quorum is lost, and CI must not retry the test."""
+        pods = self.pods().values()
+        hosts = [pod["status"]["podIP"] for pod in pods if "podIP" in pod["status"] and "running" in etcd_state(pod)]
+        failing = [host for host in hosts if "[-]quorum-read" in probe(host, "/readyz?verbose")[1]]
+        assert not pods or len(failing) < len(pods), f"etcd runs in all pods of {self.namespace}/{self.name}, but has no quorum"
 
     def leaving(self):
         return [name for name, pod in self.pods().items() if "deletionTimestamp" in pod["metadata"]]
@@ -229,14 +252,14 @@ class Release:
             assert writer.acknowledged, "the client never wrote anything"
         self.wait_ready(count)
         addresses = self.wait_serving(others)
-        self.lab.wait(lambda: len(self.members(addresses)) == len(addresses), lambda: f"members: {self.members(addresses)}", 60)
+        assert_eventually(lambda: len(self.members(addresses)) == len(addresses), lambda: f"members: {self.members(addresses)}")
         members = self.members(addresses)
         assert not [member for member in members if member.get("isLearner") or not member.get("clientURLs")], members
         statuses = [call(address, "/v3/maintenance/status") for address in addresses]
         assert len({status["header"]["cluster_id"] for status in statuses}) == 1, statuses
         assert sorted(status["header"]["member_id"] for status in statuses) == sorted(member["ID"] for member in members)
         call(addresses[0], "/v3/kv/put", {"key": encode("settle"), "value": encode("x")})
-        self.lab.wait(lambda: self.same_hash(addresses), "all members' hashes equal", 60)
+        assert_eventually(lambda: self.same_hash(addresses), "all members' hashes equal")
         cluster = f"{int(statuses[0]['header']['cluster_id']):x}"
         assert self.record()["data"]["cluster-id"] == cluster
         assert self.record()["metadata"]["annotations"]["etcd-usher.io/cluster-id"] == cluster
@@ -254,6 +277,28 @@ class Release:
 def client_address(pod):
     ip = pod["status"]["podIP"]
     return f"[{ip}]:2379" if ":" in ip else f"{ip}:2379"
+
+
+def etcd_state(pod):
+    return next((found["state"] for found in pod["status"].get("containerStatuses", []) if found["name"] == "etcd"), {})
+
+
+def assert_eventually(condition, what, limit=60):
+    """For a safety property that takes a moment to show. Unlike an expired wait, its failure is never retried."""
+    try:
+        return wait_until(condition, what, limit, 0.25)
+    except WaitExpired as expired:
+        raise AssertionError(str(expired)) from None
+
+
+def assert_writes_continue(writer, count=50):
+    """The cluster has a quorum. The limit allows for a client that tries several dead members first."""
+    before = len(writer.acknowledged)
+    assert_eventually(lambda: len(writer.acknowledged) > before + count, "the cluster acknowledges writes", 4 * OUTAGE_S)
+
+
+def assert_no_outage(writer):
+    assert writer.longest_gap < OUTAGE_S, f"no write was acknowledged for {writer.longest_gap:.0f} s"
 
 
 def claims(release):

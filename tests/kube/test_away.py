@@ -9,7 +9,7 @@ import pytest
 from lab import Lab
 from lab.machine import command
 from lab.network import Index
-from release import Release, claims, probe, serving
+from release import Release, assert_no_outage, assert_writes_continue, claims, probe, serving
 
 AWAY_S = 150  # how long the API server is away
 
@@ -59,17 +59,16 @@ def test_the_api_server_is_away(alone):
     victim = release.container("etcd-1", "etcd")["containerID"].removeprefix("containerd://")
     lab.api_stop()
     release.stays(lambda: all(probe(host, "/readyz")[0] == 200 for host in hosts), "all ready", AWAY_S)
-    written = len(writer.acknowledged)
     lab.nodes[1].run("ctr", "-n", "k8s.io", "tasks", "kill", "-s", "SIGKILL", victim)
     lab.wait(lambda: victim not in running(lab) and len(serving(hosts)) == 3, "another etcd runs in its place", 60)
     lab.wait(lambda: all(probe(host, "/readyz")[0] == 200 for host in hosts), "all ready again", 120)
-    lab.wait(lambda: len(writer.acknowledged) > written + 50, "the client writes on", 30)
+    assert_writes_continue(writer)
     lab.api_start()
     lab.wait(lambda: release.restarts("etcd-1", "etcd") >= 1, "the API server hears of it", 180)
     release.check(3, writer)
     assert release.ids() == before and release.uids() == uids and not release.events("Left")
     assert sum(release.restarts(pod, name) for pod in uids for name in ("usher", "etcd")) == 1
-    assert writer.longest_gap < 30
+    assert_no_outage(writer)
 
 
 @pytest.mark.slow

@@ -2,7 +2,7 @@
 import time
 
 import pytest
-from release import Release
+from release import Release, assert_no_outage, assert_writes_continue
 
 
 @pytest.fixture
@@ -66,13 +66,14 @@ def test_a_mistyped_domain_stops_at_the_first_pod(release):
     release.helm("upgrade", 3, advertise__peerUrl=f"{release.scheme}://$(POD_NAME).etcd-headles.{release.namespace}.svc.cluster.local:2380")
     release.lab.wait(lambda: first_rolled_is_not_ready(release), "the first pod is not ready", 120)
     release.stays(lambda: first_rolled_is_not_ready(release), "only the first pod has the mistyped name", 30)
-    some_writes(release, writer)
+    assert_writes_continue(writer)
     assert peer_urls(release) == urls
     assert "etcd-headles." in release.log("etcd-2")
     release.helm("upgrade", 3)
     release.end_pods("etcd-2")  # as Kubernetes' own guide to a forced rollback says
     release.check(3, writer)
-    assert peer_urls(release) == urls and writer.longest_gap < 12
+    assert peer_urls(release) == urls
+    assert_no_outage(writer)
 
 
 @pytest.mark.slow

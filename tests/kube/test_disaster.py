@@ -11,7 +11,7 @@ import time
 import pytest
 from certificates import Authority
 from clients import RecordingWriter, Watcher
-from release import ROOT, Release, call, client
+from release import ROOT, Release, assert_eventually, call, client
 from restores import Shell, advice_in, cluster_id, first_write_to, lose_volumes, lost_writes, replaced_archives, workload
 
 sys.path.insert(0, str(ROOT / "tests/cluster"))
@@ -92,9 +92,9 @@ class Scenario:
     def check_clients(self):
         """Both are served, and neither has seen a revision go back."""
         count = len(self.writer.writes)
-        self.release.lab.wait(lambda: len(self.writer.writes) > count + 25, "more writes", 60)
+        assert_eventually(lambda: len(self.writer.writes) > count + 25, "more writes")
         written = [write.revision for write in self.writer.writes]
-        self.release.lab.wait(lambda: self.watcher.revisions[-1] >= written[-1], "the watcher sees the newest write", 60)
+        assert_eventually(lambda: self.watcher.revisions[-1] >= written[-1], "the watcher sees the newest write")
         for revisions in (written, list(self.watcher.revisions)):
             assert revisions == sorted(set(revisions))
 
@@ -179,12 +179,14 @@ class Scenario:
         release, survivor = self.release, self.pods[1]
         next_snapshot(release)
         self.check_clients()
+        log_in(release)
+        applied = int(call(release.address(survivor), "/v3/kv/range", {"key": "YQ=="}, 20)["header"]["revision"])
         lose_volumes(release, self.pods[0], self.pods[2])
         command = release.lab.wait(lambda: advice_in(self.shell.run(f"kubectl exec {survivor} -c usher -- etcd-usher status --output=table", None)),
                                    "status names a command", 180, 3)
         assert command.startswith("kubectl usher rescue")
         lost = self.restore("two volumes lost, rescue", command)
-        assert not lost or lost[-1].at - lost[0].at < 1, "more is lost than the last commits"
+        assert not [write for write in lost if write.revision <= applied], "writes that the survivor had applied are lost"
         assert len(replaced_archives(release, survivor)) == 2
 
 

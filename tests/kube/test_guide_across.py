@@ -9,7 +9,7 @@ import guides
 import pytest
 from aliased import AliasedLab
 from lab import connect
-from release import Release
+from release import OUTAGE_S, Release
 
 pytestmark = pytest.mark.slow
 GUIDE = "docs/across-clusters.md"
@@ -61,12 +61,13 @@ def test_the_guide(labs, tmp_path):
     walk.run("Install / Check the status")
     events.run("Routine operations / Scale up", "1+1+1 to 2+2+1")
     assert len(east.members()) == 5
-    assert events.run("Routine operations / Restart or upgrade", "all restarted at once") < 5
+    assert events.run("Routine operations / Restart or upgrade", "all restarted at once") < OUTAGE_S
+    assert not [site for site in (west, east, north) if site.events("RestartHoldExpired")], "a member stopped without waiting for its turn"
     events.run("Routine operations / Scale down", "back to 1+1+1")
     east.check(1, others=[west, north])
 
     ways = [link for pair, link in links.items() if all_three[2] in pair]
-    assert events.run("Recover from the loss of a site", "a cluster is lost", lambda: [way.cut() for way in ways]) < 15
+    assert events.run("Recover from the loss of a site", "a cluster is lost", lambda: [way.cut() for way in ways]) < OUTAGE_S
     assert len(east.members(east.addresses())) == 2
     for way in ways:
         way.mend()

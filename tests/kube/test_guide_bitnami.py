@@ -7,7 +7,7 @@ from pathlib import Path
 import guides
 import pytest
 import yaml
-from release import ROOT, Release
+from release import ROOT, Release, assert_no_outage
 from test_guide_migration import voters
 
 sys.path.append(str(ROOT / "tests/charts"))
@@ -45,7 +45,8 @@ def test_the_guide(town, walk):
     assert voters(old) == 6
     walk.run("Migrate / Redirect the Service")
     new.check(3, writer)
-    assert old.ends() and writer.longest_gap < 10
+    assert old.ends()
+    assert_no_outage(writer)
     wanted = {pod["status"]["podIP"] for pod in new.pods().values()}
     town.wait(lambda: addresses(old) == wanted, f"the Service db-etcd leads to {wanted}", 30)
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")

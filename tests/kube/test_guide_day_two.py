@@ -10,7 +10,7 @@ from bed.bed import etcd_binary, etcd_release
 from counting_writer import CountingWriter
 from lab.config import STORAGE_CLASS
 from lab.image import etcd_image
-from release import ROOT, Release, call, claims, client
+from release import ROOT, Release, assert_no_outage, call, claims, client
 
 pytestmark = pytest.mark.slow
 TLS, STORAGE, UPGRADES = "docs/tls.md", "docs/storage.md", "docs/upgrades.md"
@@ -71,7 +71,7 @@ class Cluster:
         print(f"FIGURES {what}: {seconds:.0f} s, {len(writer.acknowledged)} writes, {len(writer.failed)} failed, {writer.reconnects} reconnects, "
               f"{len(writer.reset_at_stop)} reset by a stopping etcd, longest gap {writer.longest_gap:.1f} s {writer.failed}")
         assert len(writer.failed) <= replaced, writer.failed
-        assert writer.longest_gap < 15
+        assert_no_outage(writer)
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ import yaml
 from aliased import AliasedLab, create_secrets
 from lab import connect
 from production import PASSWORD, VALUES, Production, enable_auth
-from release import Release, call
+from release import Release, assert_no_outage, call
 
 SPACE = "db"
 HERE = Path(__file__).parent
@@ -116,7 +116,7 @@ def stand_alone(walk, west, east, link, writer):
     link.cut()
     east.check(3, writer)
     assert east.ids() == before
-    assert writer.longest_gap < 30
+    assert_no_outage(writer)
     print(f"{len(writer.acknowledged)} writes, the longest gap between two was {writer.longest_gap:.1f} s")
 
 

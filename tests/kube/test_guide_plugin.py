@@ -12,7 +12,7 @@ import pytest
 import yaml
 from aliased import AliasedLab, create_secrets
 from bed.bed import etcd_binary
-from bed.process import wait_until
+from bed.process import WaitExpired, wait_until
 from lab import connect
 from production import Production
 from release import ROOT, VALUES, Release
@@ -44,6 +44,8 @@ class Person:
             said, code = popen.communicate()[0], None
         print(f"$ kubectl usher {' '.join(words)}\n{said}[{code}]")
         self.said += said
+        if code is None and killed_after is None and killed_when is None:
+            raise WaitExpired(f"kubectl usher {' '.join(words)} did not exit")
         return code, said
 
 
@@ -179,7 +181,7 @@ def test_the_old_side_has_new_addresses(sides):
     assert {west.member_id(pod) for pod in west.ready()} <= members, said
     assert "kubectl usher hosts --from west --to east" in said, said
     east.kubectl("patch", "statefulset", "etcd", "-p", '{"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}')
-    east.kubectl("rollout", "status", "statefulset/etcd", "--timeout=300s", limit=320)
+    east.wait_rolled()
     assert person.types(*move, "--clients=moved")[0] == 0
     east.check(3, writer)
 

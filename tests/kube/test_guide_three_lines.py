@@ -10,8 +10,9 @@ import time
 import guides
 import pytest
 import sources
+from bed.process import wait_until
 from lab import Lab, connect
-from release import Release
+from release import Release, assert_no_outage, assert_writes_continue
 from test_guide_migration import voters
 from test_guide_plugin import Person
 
@@ -56,7 +57,7 @@ def install_target(walk):
 def counted(writer, east, west):
     east.check(3, writer)
     assert west.ends() and not ours(east) and not ours(west)
-    assert writer.longest_gap < 30
+    assert_no_outage(writer)
     print(f"{len(writer.acknowledged)} writes acknowledged, none of them lost, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
 
 
@@ -76,7 +77,7 @@ def test_the_guide(sides):
     print(f"{time.monotonic() - began:.0f} s")
     counted(writer, east, west)
     walk.run("Migrate with the plugin / Detach the target")
-    east.kubectl("rollout", "status", f"statefulset/{east.name}", "--timeout=300s", limit=320)
+    east.wait_rolled()
     east.check(3)
 
 
@@ -100,11 +101,11 @@ class Terminal:
         os.write(self.ours, text.encode())
 
     def end(self):
-        code = self.popen.wait(300)
+        wait_until(lambda: self.popen.poll() is not None, lambda: f"the plugin exits: {self.said[-2000:]}", 300)
         self.reader.join(30)
         os.close(self.ours)
         print(self.said)
-        return code
+        return self.popen.returncode
 
 
 @pytest.mark.slow
@@ -155,7 +156,7 @@ def test_bad_luck_on_the_way(sides):
         east.kubectl("scale", "statefulset", "etcd-b", "--replicas=2")
         west.lab.wait(lambda: voters(west) == 5, "a colleague took one out", 120)
         east.lab.power_off(1)
-        time.sleep(5)
+        assert_writes_continue(writer)
         east.lab.power_on(1)
         east.lab.wait_node(1)
         move.type("yes\n")

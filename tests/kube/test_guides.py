@@ -62,14 +62,7 @@ def wait_for_reason(release, pod, reason):
 
 def last_line(walk):
     """On a busy machine a look fails now and then, and the pod says for some seconds that it waits."""
-    deadline = time.monotonic() + 60
-    while True:
-        try:
-            return walk.run("A pod refuses to start etcd")
-        except AssertionError:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(1)
+    return walk.run("A pod refuses to start etcd", wait_s=60)
 
 
 def named(walk, word):

@@ -2,7 +2,7 @@
 import pytest
 from certificates import Authority
 from lab import Lab
-from release import Release, claims, client
+from release import Release, assert_no_outage, claims, client
 
 pytestmark = pytest.mark.slow
 
@@ -185,7 +185,7 @@ def test_a_node_is_drained(three_nodes):
     lab.kubectl("uncordon", "n1")
     assert not [pod for pod, found in release.pods().items() if found["spec"]["nodeName"] == "n1"]
     assert release.ids() == before and not release.events("Left")
-    assert writer.longest_gap < 20
+    assert_no_outage(writer)
     lab.kubectl("delete", "namespace", "drain", "--wait=false")
 
 

@@ -106,7 +106,7 @@ def test_rollbacks_and_syncs_stop_no_member(sites):
 
     target.migrate("--clients=moved")
     assert target.render("upgrade", "--wait", "--set-json", "join.endpoints=[]").returncode == 0
-    target.kubectl("rollout", "status", f"statefulset/{target.name}", "--timeout=300s", limit=320)
+    target.wait_rolled()
     before = target.processes()
     target.roll_back(1)
     target.sync()
@@ -162,7 +162,7 @@ def test_an_interrupted_migration_restores_the_signal_and_a_detached_site_loses_
     target.check(3)
 
     assert target.render("upgrade", "--wait", "--set", "ordinals.start=5", "--set-json", "join.endpoints=[]").returncode == 0
-    target.kubectl("rollout", "status", f"statefulset/{target.name}", "--timeout=300s", limit=320)
+    target.wait_rolled()
     assert target.has_signal()
     target.migrate("--back", "--clients=moved")
     assert not target.has_signal()

@@ -2,7 +2,7 @@
 import pytest
 from aliased import AliasedLab
 from lab import Lab, connect
-from release import Release
+from release import Release, assert_no_outage
 
 SPACE = "db"
 
@@ -67,5 +67,5 @@ def move(west, west_values, east, east_values, link):
     east.roll()
     east.check(3, writer)
     assert east.ids()["etcd-1"] != before["etcd-1"] and east.ids()["etcd-0"] == before["etcd-0"]
-    assert writer.longest_gap < 30
+    assert_no_outage(writer)
     print(f"{len(writer.acknowledged)} writes, the longest gap between two was {writer.longest_gap:.1f} s")

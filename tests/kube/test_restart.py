@@ -3,7 +3,9 @@ once."""
 import time
 
 import pytest
-from release import Release
+from release import Release, assert_writes_continue
+
+LONG = {"terminationGracePeriodSeconds": "300", "usher__leaveTimeoutSeconds": "280"}  # the chart's own; waited out by nobody here
 
 
 @pytest.fixture
@@ -14,7 +16,7 @@ def release(lab, namespace):
 
 def test_roll_while_a_member_is_away(release):
     """etcd-0 finds no node. The end of etcd-2 waits, the two that are left go on taking writes, and the roll goes on when etcd-0 is back."""
-    release.install(3, terminationGracePeriodSeconds="120", usher__leaveTimeoutSeconds="100")
+    release.install(3, **LONG)
     writer, away = release.write(), release.uid("etcd-0")
     release.kubectl("cordon", "n1")
     release.end_pods("etcd-0")
@@ -22,16 +24,12 @@ def test_roll_while_a_member_is_away(release):
     release.kubectl("rollout", "restart", "statefulset/etcd")
     release.lab.wait(lambda: release.events("RestartHeld"), "the restart is held back, and an event says so")
     assert "etcd-0" in release.events("RestartHeld")[0]["message"]
-    held = len(writer.acknowledged)
     release.stays(lambda: release.leaving() == ["etcd-2"], "etcd-2 waits", 8)
-    release.lab.wait(lambda: len(writer.acknowledged) > held + 50, "the client writes on", 60)
+    assert_writes_continue(writer)
     assert release.leaving() == ["etcd-2"], "the cluster stood still meanwhile"
     release.kubectl("uncordon", "n1")
-    release.kubectl("rollout", "status", "statefulset/etcd", "--timeout=300s")
+    release.wait_rolled()
     release.check(3, writer)
-
-
-LONG = {"terminationGracePeriodSeconds": "300", "usher__leaveTimeoutSeconds": "280"}  # the chart's own; waited out by nobody here
 
 
 @pytest.mark.parametrize("policy", ["Parallel", "OrderedReady"])

@@ -81,7 +81,7 @@ def test_roll(release):
     before = {pod: (release.member_id(pod), release.uid(pod)) for pod in release.pods()}
     writer = release.write()
     release.kubectl("rollout", "restart", "statefulset/etcd")
-    release.kubectl("rollout", "status", "statefulset/etcd", "--timeout=300s")
+    release.wait_rolled()
     release.check(3, writer)
     for pod, (member, uid) in before.items():
         assert release.member_id(pod) == member and release.uid(pod) != uid

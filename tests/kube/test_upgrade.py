@@ -19,7 +19,7 @@ def test_two_join_during_an_upgrade(release):
     release.install(3, image__tag=OLD)
     writer, before = release.write(), release.ids()
     release.helm("upgrade", 5)
-    release.kubectl("rollout", "status", "statefulset/etcd", "--timeout=400s", limit=420)
+    release.wait_rolled(400)
     release.check(5, writer)
     after = release.ids()
     assert {pod: after[pod] for pod in before} == before
@@ -33,7 +33,7 @@ def test_from_the_install_container_to_the_hook(lab, namespace):
     release = Release(lab, namespace).install(3)
     writer, before = release.write(), release.ids()
     release.helm("upgrade", 3, usher__installBy="hook")
-    release.kubectl("rollout", "status", "statefulset/etcd", "--timeout=300s", limit=320)
+    release.wait_rolled()
     assert all([container["name"] for container in pod["spec"]["initContainers"]] == ["usher"] for pod in release.pods().values())
     release.signal("etcd-1", "usher", "SIGKILL")
     lab.wait(lambda: release.restarts("etcd-1", "usher") == 1 and release.container("etcd-1", "usher")["ready"], "the sidecar is back")

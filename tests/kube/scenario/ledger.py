@@ -3,7 +3,7 @@ import base64
 
 from clients import PREFIX, RecordingWriter
 from lab.machine import wait_until
-from release import call, encode
+from release import assert_eventually, call, encode
 
 PAGE = 2000
 
@@ -30,7 +30,7 @@ class Ledger(RecordingWriter):
     def next_write(self):
         """Waits for a write that was sent after this call. The first acknowledgement may be for an earlier one."""
         count = len(self.writes) + 2
-        wait_until(lambda: len(self.writes) >= count, "the client can write", 120)
+        assert_eventually(lambda: len(self.writes) >= count, "the client can write", 120)
         return self.writes[count - 1]
 
     def discard_after(self, cluster, revision):

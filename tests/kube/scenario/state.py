@@ -4,15 +4,13 @@ import functools
 import time
 
 import pytest
-from release import client
+from release import OUTAGE_S, client
 from restores import cluster_id
 
 from .backups import Backups
 from .ledger import Ledger
 from .site import CHART, MEMBERS, Site, read_yaml
 from .upgrade import load_old_release
-
-LONGEST_GAP_S = 30  # as in the migration tests: above a few elections on a busy machine
 
 
 class Scenario(contextlib.ExitStack):
@@ -68,7 +66,7 @@ class Scenario(contextlib.ExitStack):
         gap_s = self.ledger.longest_gap_s(first)
         print(f"FIGURES {name}: {time.monotonic() - began:.0f} s, longest gap {gap_s:.1f} s; so far {len(self.ledger.writes)} acknowledged writes, "
               f"{len(self.ledger.discarded)} discarded by restores", flush=True)
-        assert gap_s < LONGEST_GAP_S or self.cluster_id != cluster, f"{name} blocked the client for {gap_s:.0f} s"
+        assert gap_s < OUTAGE_S or self.cluster_id != cluster, f"{name} blocked the client for {gap_s:.0f} s"
         self.done.append(name)
 
     def check_cluster(self, count=MEMBERS):
