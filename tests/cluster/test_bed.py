@@ -8,4 +8,4 @@ from bed.process import wait_until
 def test_killing_a_pod_ends_an_etcd_that_is_the_child_of_its_launcher(bed):
     pod = bed.set(1)[0].start_and_wait(leave_first=True)
     pod.kill()
-    wait_until(lambda: unless_refused(pod.status) is None, "etcd has exited", 5)
+    wait_until(lambda: unless_refused(pod.status) is None, "etcd has exited")

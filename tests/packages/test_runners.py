@@ -8,14 +8,14 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 HEAD = """
-import pathlib, pytest
+import pathlib, subprocess, pytest
+from bed.process import wait_until
 def fails_once():
     mark = pathlib.Path(__file__).with_name("failed")
     is_first = not mark.exists()
     mark.touch()
     return is_first
-def wait_until(condition):
-    assert condition(), "timed out"
+def expire(): wait_until(lambda: False, "nothing", limit=0)
 """
 
 
@@ -34,26 +34,38 @@ def named(lines, label):
     return [line.rsplit("::", 1)[1] for line in lines if line.startswith(f"{label}: ")]
 
 
-def test_a_missed_deadline_is_retried_and_named(tmp_path):
-    code, lines = run_test(tmp_path, "wait_until(lambda: not fails_once())")
+@pytest.mark.parametrize("body, flags", [
+    ("if fails_once(): expire()", ()),
+    ("if fails_once(): expire()", ("-n", "1")),
+    ("if fails_once(): subprocess.run(['sleep', '60'], timeout=0.01)", ())], ids=["condition", "in-a-worker", "command"])
+def test_an_expired_wait_is_retried_and_named(tmp_path, body, flags):
+    code, lines = run_test(tmp_path, body, *flags)
     assert (code, lines[-1], named(lines, "retried")) == (0, "2 passed, 0 failed", ["test_it"])
 
 
 @pytest.mark.parametrize("body, flags", [
-    ("lost = fails_once()\nassert not lost", ("-n", "1")),
-    ("cluster_ids = 1 + fails_once()\nassert cluster_ids == 1", ()),
-    ("members = 3 - fails_once()\nwait_until(lambda: members == 3)", ())], ids=["write", "cluster", "removal"])
-def test_a_violated_invariant_is_not_retried(tmp_path, body, flags):
+    ("assert not fails_once(), 'both went'", ("-n", "1")),
+    ("if fails_once(): raise RuntimeError('etcdserver: request timed out')", ()),
+    ("def condition():\n    assert not fails_once()\n    return True\nwait_until(condition, 'nothing')", ()),
+    ("if fails_once():\n    try: assert False\n    finally: expire()", ())], ids=["assertion", "error", "inside-a-wait", "before-a-wait"])
+def test_no_other_failure_is_retried(tmp_path, body, flags):
     code, lines = run_test(tmp_path, body, *flags)
-    assert (code, lines[-1], named(lines, "violated invariant")) == (1, "1 passed, 1 failed", ["test_it"])
+    assert (code, lines[-1], named(lines, "failed")) == (1, "1 passed, 1 failed", ["test_it"])
+
+
+def test_an_expired_wait_does_not_get_another_test_retried(tmp_path):
+    (tmp_path / "test_other.py").write_text(f"{HEAD}def test_other(): expire()\n")
+    code, lines = run_test(tmp_path, "assert not fails_once()", tmp_path / "test_other.py")
+    assert (code, lines[-1], named(lines, "retried")) == (1, "1 passed, 2 failed", [])
 
 
 def test_a_strict_run_retries_nothing(tmp_path):
-    code, lines = run_test(tmp_path, "assert not fails_once()", USHER_STRICT="1")
-    assert (code, lines[-1]) == (1, "1 passed, 1 failed")
+    code, lines = run_test(tmp_path, "if fails_once(): expire()", USHER_STRICT="1")
+    assert (code, lines[-1], named(lines, "expired")) == (1, "1 passed, 1 failed", ["test_it"])
 
 
-@pytest.mark.parametrize("reason, strict, failed", [("needs root", "1", 1), ("needs root", "", 0), ("etcd 3.4 is not drained", "1", 0)])
+@pytest.mark.parametrize("reason, strict, failed", [("needs root", "1", 1), ("needs root", "", 0), ("etcd never missed its entry", "1", 1),
+                                                    ("the limit depends on the page size", "1", 0)])
 def test_a_strict_run_fails_on_a_skip_that_another_machine_would_avoid(tmp_path, reason, strict, failed):
     code, lines = run_test(tmp_path, f"pytest.skip({reason!r})", USHER_STRICT=strict)
     assert (code, lines[-1]) == (failed, f"1 passed, {failed} failed")
@@ -72,12 +84,11 @@ def test_a_finalizer_that_parses_python_does_not_end_the_run(tmp_path):
     assert (code, lines[-1]) == (1, "1 passed, 1 failed") and not [line for line in lines if "INTERNALERROR" in line]
 
 
-@pytest.mark.parametrize("strict, last", [("", ["retried: {} it", "unit: 1 passed, 0 failed"]), ("1", ["failed: {} it", "unit: 0 passed, 1 failed"])])
-def test_a_c_test_is_retried_unless_the_run_is_strict(tmp_path, strict, last):
+def test_a_c_test_is_never_retried(tmp_path):
     program = tmp_path / "program"
     program.write_text('#!/bin/sh\nif mkdir "$0.failed"; then echo "not ok 1 - it"; exit 1; fi\necho "ok 1 - it"\n')
     program.chmod(0o755)
-    assert run(ROOT / "tests/run-cmocka", "unit", program, USHER_STRICT=strict)[1][-2:] == [line.format(program) for line in last]
+    assert run(ROOT / "tests/run-cmocka", "unit", program)[1][-2:] == [f"failed: {program} it", "unit: 0 passed, 1 failed"]
 
 
 def test_the_summary_repeats_samples_and_retries(tmp_path):

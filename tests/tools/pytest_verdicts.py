@@ -1,21 +1,25 @@
 """The plugin of run-pytest that decides which failures may be retried, and which skips are failures."""
 import gc
 import os
-import re
+import subprocess
+import sys
+from pathlib import Path
 
 import pytest
 
-# An assertion about keys, writes, members or clusters checks an invariant. The pattern is wide, because a false match only costs a retry.
-INVARIANT = re.compile(r"keys|acknowledged|lost|hash|revision|members|names\(|ids\b|(member|cluster).?id", re.IGNORECASE)
-# Skips that no machine could avoid: the test does not apply to this etcd version or processor.
-NOT_APPLICABLE = ("etcd ", "this etcd ", "the limit depends on")
+sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
+from bed.process import WaitExpired  # noqa: E402
+
+# The only skip that no preparation of the machine could avoid: the test does not apply to this processor.
+NOT_APPLICABLE = "the limit depends on"
 IS_STRICT = os.environ.get("USHER_STRICT") == "1"
 
 
-def violates_invariant(excinfo, root):
-    """Also looks at the callers, so that a timeout of `wait_until(lambda: members == ...)` counts."""
-    return excinfo is not None and excinfo.errisinstance(AssertionError) and any(
-        INVARIANT.search(str(entry.statement)) for entry in excinfo.traceback if str(entry.path).startswith(str(root)))
+def is_expired_wait(error):
+    """A wait that expires in the cleanup after another failure does not count: it would hide that failure from the verdict."""
+    if not isinstance(error, (WaitExpired, subprocess.TimeoutExpired)):
+        return False
+    return error.__context__ is None or is_expired_wait(error.__context__)
 
 
 def fail_if_avoidable(report):
@@ -30,14 +34,14 @@ def pytest_runtest_makereport(item, call):
     gc.disable()
     try:
         report = (yield).get_result()
-        report.violates_invariant = report.failed and violates_invariant(call.excinfo, item.config.rootpath)
     finally:
         gc.enable()
+    report.is_expired_wait = call.excinfo is not None and is_expired_wait(call.excinfo.value)
     if IS_STRICT and report.skipped and not hasattr(report, "wasxfail"):
         fail_if_avoidable(report)
 
 
 def pytest_terminal_summary(terminalreporter):
     for report in [*terminalreporter.stats.get("failed", []), *terminalreporter.stats.get("error", [])]:
-        if getattr(report, "violates_invariant", False):
-            terminalreporter.write_line(f"violated invariant: {report.nodeid}")
+        verdict = "expired" if getattr(report, "is_expired_wait", False) else "failed"
+        terminalreporter.write_line(f"{verdict}: {report.nodeid}")
