@@ -143,10 +143,11 @@ class Pod:
     def start_and_wait(self, *extra, **how):
         return self.start(*extra, **how).wait_ready()
 
-    def stop(self, hook=True):
-        """As the kubelet: the hook first, then SIGTERM to all."""
+    def stop(self, hook=True, hook_code=0):
+        """As the kubelet: the hook first, then SIGTERM to all. The hook must exit with hook_code."""
         if hook and self.sidecar is not None and self.sidecar.is_running:
-            subprocess.run([self.launcher, "leave"], env=self.env(), capture_output=True, timeout=60)
+            done = subprocess.run([self.launcher, "leave"], env=self.env(), capture_output=True, text=True, timeout=60)
+            assert done.returncode == hook_code, f"{self.name}: the preStop hook exited with {done.returncode}: {done.stdout}{done.stderr}"
         for process in (self.etcd, self.sidecar):
             if process is not None:
                 process.signal(15)
