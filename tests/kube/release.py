@@ -23,6 +23,9 @@ VALUES = {
     "usher.image.repository": "etcd-usher", "usher.image.tag": "test", "image.repository": "quay.io/coreos/etcd", "image.tag": "v3.6.18",
     "persistence.size": "64Mi", "usher.leaveTimeoutSeconds": "20", "terminationGracePeriodSeconds": "30",
 }
+ANTI_AFFINITY = "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0]"
+ONE_POD_PER_NODE = {f"{ANTI_AFFINITY}.topologyKey": "kubernetes.io/hostname",
+                    rf"{ANTI_AFFINITY}.labelSelector.matchLabels.app\.kubernetes\.io/component": "etcd"}
 
 
 class Release:
@@ -154,6 +157,10 @@ class Release:
     def uid(self, pod):
         return self.pods()[pod]["metadata"]["uid"]
 
+    def node_of(self, pod):
+        """The number that the lab knows the node by."""
+        return int(self.pods()[pod]["spec"]["nodeName"].removeprefix("n"))
+
     def member_id(self, pod):
         return int(call(self.address(pod), "/v3/maintenance/status")["header"]["member_id"])
 
@@ -185,7 +192,7 @@ class Release:
 
     def signal(self, pod, name, signal):
         """To the container's first process, by its node: there is no shell in it that could."""
-        node = self.lab.nodes[int(self.pods()[pod]["spec"]["nodeName"].removeprefix("n"))]
+        node = self.lab.nodes[self.node_of(pod)]
         node.run("ctr", "-n", "k8s.io", "tasks", "kill", "-s", signal, self.container(pod, name)["containerID"].removeprefix("containerd://"))
 
     def lead(self, pod, others=()):

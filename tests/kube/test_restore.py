@@ -4,7 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from lab import Lab
-from release import Release, call, client, encode, read_keys
+from release import ONE_POD_PER_NODE, Release, call, client, encode, read_keys
 from restores import Shell, advice_in, cluster_id, lose_volumes, workload
 
 RESTORE = "kubectl usher restore --from etcd.db --yes"
@@ -120,11 +120,9 @@ def test_two_nodes_die_with_their_disks(tmp_path):
         lab.up(nodes=3)
         lab.load_usual_images()
         release = Release(lab, "default")
-        rule = "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0]"
-        shell = install_and_save(release, tmp_path, **{f"{rule}.topologyKey": "kubernetes.io/hostname",
-                                                       rf"{rule}.labelSelector.matchLabels.app\.kubernetes\.io/component": "etcd"})
+        shell = install_and_save(release, tmp_path, **ONE_POD_PER_NODE)
         old, lost = cluster_id(release), ("etcd-0", "etcd-1")
-        nodes = [int(release.pods()[pod]["spec"]["nodeName"].removeprefix("n")) for pod in lost]
+        nodes = [release.node_of(pod) for pod in lost]
         lab.wait(lambda: release.same_hash(release.addresses()) and "later" in read_keys(release.address("etcd-2")), "etcd-2 has all keys", 60)
         for node in nodes:
             lab.power_off(node)
@@ -144,3 +142,21 @@ def test_two_nodes_die_with_their_disks(tmp_path):
         for node in nodes:  # the lost pods return with the data of the old cluster
             lab.power_on(node)
         check_restored(release, old, keys=("saved", "later"))
+
+
+@pytest.mark.slow
+@pytest.mark.extended
+def test_status_names_the_rescue_while_the_pods_of_dead_nodes_remain(tmp_path):
+    """The lost pods look ready until Kubernetes notices, and nobody deletes them. The survivor is the last pod."""
+    with Lab(node_grace_s=50) as lab:  # Kubernetes' default since 1.32
+        lab.up(nodes=3)
+        lab.load_usual_images()
+        release, shell = Release(lab, "default").install(3, **ONE_POD_PER_NODE), Shell(lab, "default", tmp_path)
+        old, survivor = cluster_id(release), release.address("etcd-2")
+        for pod in ("etcd-0", "etcd-1"):
+            lab.power_off(release.node_of(pod))
+        command = lab.wait(lambda: re.search(r"`(kubectl usher rescue [^`\n]+)`", shell.run("kubectl usher status")), "status names a command", 180, 1)[1]
+        shell.run(f"{command} --yes")
+        client.HEADERS_OF.clear()  # the tokens belong to the old cluster
+        assert [member["name"] for member in release.members([survivor])] == ["etcd-2"]
+        assert int(call(survivor, "/v3/kv/put", {"key": encode("after")}, 20)["header"]["cluster_id"]) != old
