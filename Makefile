@@ -92,7 +92,7 @@ UNIT_TESTS := $(call programs_of,unit,$(UNIT_SOURCES))
 WIRE_TESTS := $(call programs_of,wire,$(WIRE_SOURCES))
 TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(STUB_SOURCES) $(FUZZ_SOURCES) tests/tools/sample_metrics.c)
 
-.PHONY: help all plugin reference install uninstall deb packages deps tools s3-server image demo test check lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
+.PHONY: help all plugin reference install uninstall deb packages deps tools s3-server image demo test check check-extended lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
 	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench clean test-programs unit-programs c-tests print-flags \
 	print-test-flags print-test-programs can-build FORCE
 .DELETE_ON_ERROR:
@@ -328,9 +328,13 @@ test: ## run the test suites that finish in minutes
 	@tests/tools/deps build demo test
 	@tests/run test
 
-check: ## run everything (many hours); PART=cluster-1 runs one of the parts that `tests/run parts` lists
+check: ## run every kind of test, except suites that have passed with the same inputs (two hours); PART=cluster-1 runs one of `tests/run parts`
 	@tests/tools/deps build demo test lint static
 	@tests/run check $(PART)
+
+check-extended: ## run what `make check` leaves out (hours); PART=soak runs one of `tests/run extended-parts`
+	@tests/tools/deps build demo test lint static
+	@tests/run check-extended $(PART)
 
 test-programs: $(UNIT_TESTS) $(WIRE_TESTS) $(if $(MODEL_SOURCES),$(BUILD)/model) $(if $(SIM_SOURCES),$(BUILD)/sim)
 	@:
@@ -374,7 +378,7 @@ cluster: all ## a sample of the scenarios on real etcd processes
 cluster-full: all ## all scenarios on all etcd versions
 	@tests/cluster/run full
 
-fault: all ## fault injection: kill -9 at each system call, lost disks, network partitions
+fault: all ## kill init at a sample of its system calls; USHER_FAULT_ALL=1 at each
 	@$(PYTEST) tests/fault
 
 test-kube: all ## a sample of the scenarios on real Kubernetes (ten minutes)

@@ -93,27 +93,7 @@ def test_a_c_test_is_never_retried(tmp_path):
 
 def test_the_summary_repeats_samples_and_retries(tmp_path):
     (tmp_path / "a").write_text("noise\nretried: one\nsample: a third\n")
-    (tmp_path / "b").write_text("retried: one\nretried: two\n")
+    (tmp_path / "b").write_text("retried: one\nretried: two\nMISSED a.c:1\n")
     assert run(ROOT / "tests/summary", 5, 0, tmp_path / "a", tmp_path / "b") == (
-        0, ["sample: a third", "retried: one", "retried: two", "retries: 2", "5 passed, 0 failed"])
+        0, ["sample: a third", "survived: a.c:1", "retried: one", "retried: two", "retries: 2", "5 passed, 0 failed"])
     assert run(ROOT / "tests/summary", 0, 0) == (1, ["retries: 0", "0 passed, 0 failed"])
-
-
-def parts():
-    return run(ROOT / "tests/run", "parts")[1]
-
-
-def test_an_unknown_part_of_make_check_is_refused_with_the_list():
-    done = subprocess.run([ROOT / "tests/run", "check", "charts", "kube"], capture_output=True, text=True, timeout=60)
-    assert (done.returncode, done.stdout) == (2, "") and "no part 'kube'" in done.stderr and " ".join(parts()) in done.stderr
-
-
-@pytest.mark.parametrize("suite, variable", [("cluster", "USHER_PART"), ("kube", "USHER_KUBE_PART")])
-@pytest.mark.slow
-def test_the_parts_of_a_suite_run_each_test_once(suite, variable):
-    def collect(part):
-        code, lines = run("/usr/bin/python3", "-m", "pytest", "-q", "--collect-only", "-p", "no:cacheprovider", ROOT / "tests" / suite, **{variable: part})
-        assert code == 0, lines
-        return [line for line in lines if "::" in line]
-    count = sum(name.startswith(f"{suite}-") for name in parts())
-    assert sorted(test for number in range(1, count + 1) for test in collect(f"{number}/{count}")) == sorted(collect("1/1"))

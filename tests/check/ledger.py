@@ -1,0 +1,69 @@
+"""Remembers which suites have passed, in one file for each under build/check. Delete a file to run its suite again."""
+import functools
+import hashlib
+import json
+import os
+import subprocess
+from pathlib import Path
+
+from suites import Kind
+
+FOLDER = Path("build/check")
+# Variables that change what is built, or what a suite does.
+VARIABLES = ("USHER_", "PYTEST_ADDOPTS", "FLAVOUR", "CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "LINT", "FUZZ", "CHARTS", "ARM64", "ENGINE")
+
+
+def git(*arguments):
+    return subprocess.run(["git", *arguments], capture_output=True, text=True, check=True, timeout=60).stdout.strip()
+
+
+@functools.cache
+def digest_of(path, modified_ns):
+    return hashlib.sha256(os.readlink(path).encode() if os.path.islink(path) else Path(path).read_bytes()).hexdigest()
+
+
+def fingerprint(suite):
+    """Of the inputs' contents, committed or not. File times would repeat everything after a checkout or a rebase."""
+    paths = sorted(set(git("ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", *suite.inputs).split("\0")))
+    states = {path: os.lstat(path) for path in paths if os.path.lexists(path)}
+    files = [(path, state.st_mode & 0o100, digest_of(path, state.st_mtime_ns)) for path, state in states.items()]
+    variables = sorted(item for item in os.environ.items() if item[0].startswith(VARIABLES) and item[0] != "USHER_ROTATION")
+    return hashlib.sha256(json.dumps([suite.command, variables, files]).encode()).hexdigest()
+
+
+def read(name):
+    try:
+        return json.loads((FOLDER / name).read_text())
+    except (FileNotFoundError, json.JSONDecodeError):
+        return None
+
+
+def write(name, value):
+    FOLDER.mkdir(parents=True, exist_ok=True)
+    (FOLDER / name).write_text(json.dumps(value))
+
+
+def forget(suite):
+    (FOLDER / suite.name).unlink(missing_ok=True)
+
+
+def earlier_pass(suite, inputs, rotation):
+    """The record of a pass that is still valid, or None."""
+    record = read(suite.name)
+    if record and record["inputs"] == inputs and (suite.kind != Kind.CLUSTER or record["rotation"] == rotation):
+        return record
+    return None
+
+
+def choose_rotation(cluster_suites):
+    """Moves on only when all cluster suites have passed and must run again, so that a scenario that failed meets the same etcd version after the fix."""
+    if "USHER_ROTATION" in os.environ:
+        return int(os.environ["USHER_ROTATION"])
+    rotation = read("rotation")
+    if rotation is None:
+        rotation = int(git("rev-list", "--count", "HEAD"))  # so that clean clones do not all start with the same versions
+    records = [read(suite.name) for suite in cluster_suites]
+    if all(record and record["rotation"] == rotation and record["inputs"] != fingerprint(suite) for suite, record in zip(cluster_suites, records)):
+        rotation += 1
+    write("rotation", rotation)
+    return rotation

@@ -1,0 +1,185 @@
+"""run.py check|check-extended [PART...] | parts | extended-parts: runs the suites of suites.py that have not yet passed with their present inputs.
+
+Nothing is retried, and a skip is a failure. Each suite has a log in build/logs. The summary lists what ran, what was reused, and what did not run.
+"""
+import os
+import re
+import signal
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+import ledger
+from suites import CHECK, CLUSTER, EXTENDED, Kind
+
+LOGS = Path("build/logs")
+BUILD_LIMIT_S = 5400
+# The kernel divides the CPU among sessions first, so `nice` alone is not enough.
+LOW_PRIORITY = "echo 10 2>/dev/null >/proc/self/autogroup; renice -n 10 $$ >/dev/null; "
+PROGRAMS = "make -j2 all test-programs"
+TOOLS = {
+    Kind.CLUSTER: "make tools s3-server && tests/tools/build-go-client",
+    # The image is built once, because a second build would replace its file while the other suite reads it.
+    Kind.PODS: f"tests/tools/deps charts kube && tests/kube/can-run && make tools && tests/kube/prepare >{ledger.FOLDER}/image",
+}
+
+
+def last_count(text, word):
+    """The last number before the word, as in "12 passed" or "states 0 failed"."""
+    numbers = re.findall(rf"(\d+) {word}\b", text)
+    return int(numbers[-1]) if numbers else 0
+
+
+def log_of(name):
+    return LOGS / f"{name}.log"
+
+
+def show_failure(name, status):
+    last_lines = log_of(name).read_text(errors="replace").splitlines()[-60:]
+    cause = "time limit reached" if status == 124 else f"exit {status}"
+    print("\n".join([f"---- {name} failed ({cause}), the end of {log_of(name)}:", *last_lines, "----"]), flush=True)
+
+
+def describe(name, record):
+    return f"{name:<20} {record['passed']:5} passed, {record['failed']} failed  ({record['seconds']} s)"
+
+
+class Check:
+    """One run. `reused` and `ran` map a suite's name to its record."""
+
+    def __init__(self, suites):
+        self.suites = suites
+        self.commit = ledger.git("rev-parse", "--short=8", "HEAD") + (", with uncommitted changes" if ledger.git("status", "--porcelain") else "")
+        self.rotation = ledger.choose_rotation(CLUSTER)
+        # Before the build, so that a source file that changes later cannot be recorded as tested.
+        self.inputs = {suite.name: ledger.fingerprint(suite) for suite in suites}
+        self.reused = {suite.name: record for suite in suites if (record := ledger.earlier_pass(suite, self.inputs[suite.name], self.rotation))}
+        self.ran = {}
+        self.processes, self.is_interrupted = [], False
+        self.began = time.monotonic()
+
+    def interrupt(self, *_):
+        self.is_interrupted = True
+        for process in self.processes:
+            process.terminate()
+
+    def execute(self, name, command, limit_s, **variables):
+        """Returns the exit status. `timeout` passes a signal on to all the command's processes."""
+        with open(log_of(name), "wb") as log:
+            process = subprocess.Popen(["timeout", "--kill-after=30", str(limit_s), "bash", "-c", command], stdin=subprocess.DEVNULL, stdout=log,
+                                       stderr=log, env={**os.environ, **variables}, start_new_session=True)
+        self.processes.append(process)
+        if self.is_interrupted:
+            process.terminate()
+        return process.wait()
+
+    def build(self, name, command):
+        print(f"now building {name}", flush=True)
+        status = self.execute(f"build-{name}", command, BUILD_LIMIT_S)
+        if status != 0 and not self.is_interrupted:
+            show_failure(f"build-{name}", status)
+        return status == 0
+
+    def variables_of(self, suite):
+        variables = {"USHER_STRICT": "1"}
+        if suite.kind == Kind.CLUSTER:
+            variables["USHER_ROTATION"] = str(self.rotation)
+        if suite.kind == Kind.PODS:
+            variables["USHER_IMAGE"] = (ledger.FOLDER / "image").read_text().strip()
+        return variables
+
+    def run_suite(self, suite):
+        ledger.forget(suite)
+        began = time.monotonic()
+        priority = LOW_PRIORITY if suite.kind == Kind.COMPUTING else ""
+        status = self.execute(suite.name, priority + suite.command, suite.limit_s, **self.variables_of(suite))
+        if status != 0 and self.is_interrupted:
+            return
+        text = log_of(suite.name).read_text(errors="replace")
+        record = {"passed": last_count(text, "passed"), "failed": last_count(text, "failed"), "seconds": round(time.monotonic() - began),
+                  "commit": self.commit, "rotation": self.rotation, "inputs": self.inputs[suite.name]}
+        if status != 0 or record["failed"] or not record["passed"]:
+            record["failed"] = max(record["failed"], 1)
+            show_failure(suite.name, status)
+        elif ledger.fingerprint(suite) == record["inputs"]:
+            ledger.write(suite.name, record)
+        self.ran[suite.name] = record
+        print(describe(suite.name, record), flush=True)
+
+    def work(self, queue):
+        while not self.is_interrupted and (suite := next(queue, None)):
+            self.run_suite(suite)
+
+    def due(self, kind):
+        return [suite for suite in self.suites if suite.kind == kind and suite.name not in self.reused]
+
+    def queue_of(self, kind):
+        """Builds the tools that the suites need. If that fails, the queue is empty, and the summary lists its suites as not run."""
+        is_ready = self.due(kind) and not self.is_interrupted and (kind not in TOOLS or self.build(f"{kind.name.lower()}-tools", TOOLS[kind]))
+        return iter(self.due(kind) if is_ready else [])
+
+    def run_side_by_side(self, *queues):
+        threads = [threading.Thread(target=self.work, args=(queue,)) for queue in queues]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
+
+    def run(self):
+        """The scenarios on etcd keep two cores busy. Those on pods mostly wait, so the suites that only compute run beside them."""
+        if len(self.reused) == len(self.suites) or not self.build("programs", PROGRAMS):
+            return
+        for kind in (Kind.ALONE, Kind.CLUSTER):
+            queue = self.queue_of(kind)
+            self.run_side_by_side(queue, queue)
+        pods = self.queue_of(Kind.PODS)
+        self.run_side_by_side(pods, pods, self.queue_of(Kind.COMPUTING))
+
+    def summarize(self, others):
+        """Returns the exit status. `others` has the suites that were not asked for, under the target that runs them."""
+        missing = [suite.name for suite in self.suites if suite.name not in self.ran and suite.name not in self.reused]
+        print(f"\ncommit {self.commit}; USHER_ROTATION={self.rotation}; {(time.monotonic() - self.began) / 60:.0f} min")
+        for name, record in self.ran.items():
+            print(f"ran:     {describe(name, record)}")
+        for name, record in self.reused.items():
+            print(f"reused:  {describe(name, record)}, from commit {record['commit']}")
+        for cause, names in {"interrupted" if self.is_interrupted else "a build failed": missing, **others}.items():
+            if names:
+                print(f"not run: {' '.join(names)} ({cause})")
+        records = {**self.ran, **self.reused}
+        passed, failed = (sum(record[count] for record in records.values()) for count in ("passed", "failed"))
+        sys.stdout.flush()
+        return subprocess.run(["tests/summary", str(passed), str(failed + len(missing)), *filter(Path.exists, map(log_of, records))]).returncode
+
+
+def suites_of(parts):
+    return [suite for suites in parts for suite in suites]
+
+
+def main(target, *names):
+    if target in ("parts", "extended-parts"):
+        print(*(CHECK if target == "parts" else EXTENDED), sep="\n")
+        return 0
+    parts = {**CHECK, **EXTENDED}
+    for name in names:
+        if name not in parts:
+            print(f"make {target} has no part '{name}'. The parts are: {' '.join(parts)}", file=sys.stderr)
+            return 2
+    LOGS.mkdir(parents=True, exist_ok=True)
+    suites = suites_of(parts[name] for name in dict.fromkeys(names or (CHECK if target == "check" else EXTENDED)))
+    try:
+        check = Check(suites)
+    except subprocess.CalledProcessError as error:
+        print(f"make {target} needs a git clone, because it builds older commits: {error.stderr.strip()}", file=sys.stderr)
+        return 2
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, check.interrupt)
+    check.run()
+    return check.summarize({f"make {other}": [suite.name for suite in suites_of(table.values()) if suite not in suites]
+                            for other, table in (("check", CHECK), ("check-extended", EXTENDED))})
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

@@ -1,0 +1,94 @@
+"""What `make check` and `make check-extended` run: the suites, what each depends on, and the parts that name them."""
+import enum
+from typing import NamedTuple
+
+
+class Kind(enum.Enum):
+    """Decides what a suite runs beside, and which tools it needs."""
+    ALONE = "needs neither etcd nor Kubernetes, and is quick"
+    CLUSTER = "runs etcd processes"
+    PODS = "runs Kubernetes"
+    COMPUTING = "only computes, and has no deadlines that a low priority could make it miss"
+
+
+class Suite(NamedTuple):
+    name: str
+    kind: Kind
+    inputs: tuple  # git pathspecs of the files that can change the result
+    command: str  # for bash, in the root of the checkout
+    limit_s: int = 3600
+
+
+def without(*paths):
+    return tuple(f":!{path}" for path in paths)
+
+
+# Inputs are stated as exclusions, so that a new file is an input until somebody knows better.
+PAGES = ("*.md", "docs")
+C_TESTS = ("tests/unit", "tests/wire", "tests/model", "tests/sim", "tests/stubs", "tests/fuzz/*.[ch]", "tests/mutants")
+PYTHON_TESTS = ("tests/cluster/test_*", "tests/kube/test_*", "tests/charts", "tests/packages", "tests/launcher", "tests/fault")
+NEVER_RUN = (".ci", ".github", ".devcontainer", "tests/bench", "tests/release", "tests/demo", "tests/lint/unchecked-python")
+EVERYTHING = (".",)
+# One unit test compares a table with docs/upgrades.md, so that suite has all pages as inputs. It takes seconds.
+C_AND_PAGES = without(*NEVER_RUN, *PYTHON_TESTS, "tests/cluster", "tests/kube", "charts", "manifests", "plugin")
+C_ONLY = C_AND_PAGES + without(*PAGES)
+PROCESSES_AND_PAGES = without(*NEVER_RUN, *C_TESTS, "tests/lint", "tests/charts", "tests/packages", "tests/launcher", "tests/kube/test_*")
+PROCESSES = PROCESSES_AND_PAGES + without(*PAGES)
+# The tests on pods run the commands of the guides. These pages are not guides.
+PODS = without(*NEVER_RUN, *C_TESTS, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md",
+               "tests/README.md", "docs/architecture.md", "docs/design.md", "docs/limitations.md", "docs/performance.md", "docs/releasing.md")
+
+# Two suites run at a time. Five workers in each keep two cores busy, because a scenario mostly waits for etcd.
+ON_ETCD = "tests/run-pytest -n 5 --dist loadgroup"
+ON_PODS = "tests/run-pytest --durations=0 --durations-min=5"
+LONG_SCENARIO, OTHER_KUBERNETES = "tests/kube/test_long_scenario.py", "tests/kube/test_kubernetes_versions.py"
+POD_TESTS = f"tests/kube --ignore={LONG_SCENARIO} --ignore={OTHER_KUBERNETES}"
+
+
+def split(name, count, kind, inputs, variable, command):
+    return [Suite(f"{name}-{number}", kind, inputs, f"{variable}={number}/{count} {command}") for number in range(1, count + 1)]
+
+
+def own_parts(*suites):
+    return {suite.name: [suite] for suite in suites}
+
+
+CLUSTER = split("cluster", 6, Kind.CLUSTER, PROCESSES, "USHER_PART", f"{ON_ETCD} --durations=10 -m 'not extended and not guide' tests/cluster")
+
+# Within a kind, suites start in this order. The long ones come first, so that no suite finishes alone.
+CHECK = {
+    "programs": [
+        Suite("unit", Kind.ALONE, C_AND_PAGES, "make unit"),
+        Suite("wire", Kind.ALONE, C_ONLY, "make wire"),
+        Suite("launcher-test", Kind.ALONE, EVERYTHING, "tests/run-pytest tests/launcher"),
+        Suite("model", Kind.COMPUTING, C_ONLY, "make model"),
+        Suite("asan", Kind.COMPUTING, C_ONLY, "make -j2 asan"),
+        Suite("tsan", Kind.COMPUTING, C_ONLY, "make -j2 tsan"),
+    ],
+    "analysis": [
+        Suite("lint", Kind.COMPUTING, EVERYTHING, "make lint"),
+        Suite("sim", Kind.COMPUTING, C_ONLY, "make sim SIM='1 1000'"),
+        Suite("fuzz", Kind.COMPUTING, C_ONLY, "make -j2 fuzz FUZZ=3000"),
+    ],
+    **own_parts(*CLUSTER),
+    **own_parts(Suite("guides", Kind.CLUSTER, PROCESSES_AND_PAGES, f"{ON_ETCD} -m 'guide and not extended' tests/cluster")),
+    "fault": [
+        Suite("fault", Kind.CLUSTER, PROCESSES, f"USHER_FAULT_ALL=1 {ON_ETCD} -m 'not extended' tests/fault"),
+        Suite("packages", Kind.CLUSTER, EVERYTHING, f"{ON_ETCD} -m 'not extended' tests/packages"),
+    ],
+    **own_parts(
+        Suite("scenario", Kind.PODS, PODS, f"{ON_PODS} {LONG_SCENARIO}"),
+        Suite("charts", Kind.PODS, EVERYTHING, "make test-charts"),
+        *split("kube", 8, Kind.PODS, PODS, "USHER_KUBE_PART", f"{ON_PODS} -m 'not extended' {POD_TESTS}")),
+}
+
+EXTENDED = own_parts(
+    *split("matrix", 6, Kind.CLUSTER, PROCESSES_AND_PAGES, "USHER_PART", f"{ON_ETCD} -m extended tests/cluster"),
+    Suite("fault-matrix", Kind.CLUSTER, EVERYTHING, f"USHER_FAULT_ALL=1 {ON_ETCD} -m extended tests/fault tests/packages"),
+    Suite("soak", Kind.CLUSTER, PROCESSES, "USHER_SOAK_S=3300 tests/run-pytest tests/cluster/test_soak.py", limit_s=4200),
+    *split("kube-extended", 4, Kind.PODS, PODS, "USHER_KUBE_PART", f"{ON_PODS} -m extended {POD_TESTS}"),
+    Suite("kubernetes-versions", Kind.PODS, PODS, f"{ON_PODS} {OTHER_KUBERNETES}", limit_s=5400),
+    Suite("valgrind", Kind.COMPUTING, C_ONLY, "make -j2 valgrind"),
+    Suite("arm64", Kind.COMPUTING, EVERYTHING, "make arm64"),
+    Suite("mutants", Kind.COMPUTING, C_ONLY, "make mutants MUTANTS='HEAD 300'", limit_s=7200),
+)

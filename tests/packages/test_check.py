@@ -1,0 +1,194 @@
+"""`make check`: what it repeats, what it reuses, and what its summary says."""
+import os
+import shutil
+import signal
+import subprocess
+import sys
+
+import pytest
+from bed.bed import ROOT
+from bed.process import wait_until
+
+ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("USHER_", "PYTEST_", "MAKE"))}
+# Appended to the real table. Each suite runs the file of its name, and notes that it ran.
+TABLE = """
+def script(name, kind, *inputs):
+    return Suite(name, kind, (name, *inputs), f"echo {name} $USHER_ROTATION >>build/ran; . ./{name}")
+CLUSTER = [script("first", Kind.CLUSTER, "source"), script("second", Kind.CLUSTER, "source")]
+CHECK = own_parts(*CLUSTER, script("lint", Kind.COMPUTING, "."))
+EXTENDED = own_parts(script("soak", Kind.ALONE))
+"""
+PASSES = "echo 2 passed, 0 failed\n"
+
+
+class Checkout:
+    """A git repository with the real runner and four small suites."""
+
+    def __init__(self, folder):
+        self.folder = folder
+        shutil.copytree(ROOT / "tests/check", folder / "tests/check")
+        (folder / "tests/tools").mkdir()
+        for name in ("run", "summary"):
+            shutil.copy(ROOT / "tests" / name, folder / "tests")
+        (folder / "tests/tools/build-go-client").symlink_to(shutil.which("true"))
+        files = {"Makefile": "all test-programs tools s3-server:\n\t@:\n", ".gitignore": "build\n", "source": "1", "page.md": "1",
+                 "tests/check/suites.py": (ROOT / "tests/check/suites.py").read_text() + TABLE,
+                 **dict.fromkeys(("first", "second", "lint", "soak"), PASSES)}
+        for name, text in files.items():
+            self.write(name, text)
+        for arguments in (["init", "-q"], ["add", "."], ["-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-qm", "start"]):
+            subprocess.run(["git", *arguments], cwd=folder, check=True, timeout=60)
+
+    def write(self, name, text):
+        (self.folder / name).write_text(text)
+
+    def start(self, *arguments, **variables):
+        (self.folder / "build/ran").unlink(missing_ok=True)
+        self.process = subprocess.Popen([self.folder / "tests/run", *(arguments or ["check"])], env={**ENVIRONMENT, **variables}, stdout=subprocess.PIPE,
+                                        stderr=subprocess.STDOUT, text=True)
+
+    def finish(self):
+        """Returns the exit code."""
+        self.lines = self.process.communicate(timeout=300)[0].splitlines()
+        return self.process.returncode
+
+    def run(self, *arguments, **variables):
+        self.start(*arguments, **variables)
+        return self.finish()
+
+    @property
+    def ran(self):
+        """Each suite that the last run started, with the rotation that it got."""
+        path = self.folder / "build/ran"
+        return dict(line.partition(" ")[::2] for line in path.read_text().splitlines()) if path.exists() else {}
+
+    def listed(self, label):
+        return sorted(line.split()[1] for line in self.lines if line.startswith(f"{label}: "))
+
+
+@pytest.fixture
+def checkout(tmp_path):
+    return Checkout(tmp_path)
+
+
+def test_a_second_run_reuses_everything(checkout):
+    assert checkout.run() == 0 and checkout.listed("ran") == sorted(checkout.ran) == ["first", "lint", "second"]
+    os.utime(checkout.folder / "source")
+
+    assert checkout.run() == 0 and not checkout.ran
+    assert checkout.listed("reused") == ["first", "lint", "second"]
+    assert checkout.lines[-3:] == ["not run: soak (make check-extended)", "retries: 0", "6 passed, 0 failed"]
+
+
+@pytest.mark.parametrize("name, repeated", [("page.md", ["lint"]), ("untracked", ["lint"]), ("source", ["first", "lint", "second"])])
+def test_a_change_repeats_the_suites_that_depend_on_it(checkout, name, repeated):
+    checkout.run()
+    checkout.write(name, "2")
+    assert checkout.run() == 0 and sorted(checkout.ran) == repeated
+
+
+def test_a_pass_with_other_settings_is_not_reused(checkout):
+    checkout.run(USHER_PLAIN="1")
+    assert checkout.run() == 0 and not checkout.listed("reused")
+
+
+@pytest.mark.parametrize("script", ["echo 1 passed, 1 failed", "echo 1 passed, 0 failed; exit 1", "echo 0 passed, 0 failed", "true"])
+def test_a_suite_that_failed_runs_again(checkout, script):
+    checkout.write("second", script)
+    assert checkout.run() == 1
+    assert checkout.run() == 1 and list(checkout.ran) == ["second"] and checkout.lines[-1].endswith(" passed, 1 failed")
+
+
+def test_a_pass_is_not_kept_if_an_input_changed_meanwhile(checkout):
+    checkout.write("lint", f"echo 2 >page.md; {PASSES}")
+    checkout.run()
+    checkout.write("page.md", "1")
+    assert checkout.run() == 0 and list(checkout.ran) == ["lint"]
+
+
+def test_an_interrupted_run_ends_its_suites_and_resumes(checkout):
+    checkout.write("lint", f"if [ ! -e build/pid ]; then sleep 600 & echo $! >build/pid; wait; fi; {PASSES}")
+    path = checkout.folder / "build/pid"
+    checkout.start()
+    pid = wait_until(lambda: path.exists() and path.read_text().strip(), "the last suite has started")
+
+    checkout.process.send_signal(signal.SIGINT)
+
+    assert checkout.finish() == 1 and "not run: lint (interrupted)" in checkout.lines
+    wait_until(lambda: not os.path.exists(f"/proc/{pid}/cwd"), "the suite's process has ended")
+    assert checkout.run() == 0 and list(checkout.ran) == ["lint"]
+
+
+def test_suites_without_their_tools_fail_as_not_run(checkout):
+    checkout.write("Makefile", "all test-programs:\n\t@:\n")
+    assert checkout.run() == 1 and list(checkout.ran) == ["lint"]
+    assert "not run: first second (a build failed)" in checkout.lines and checkout.lines[-1] == "2 passed, 2 failed"
+
+
+def test_the_versions_rotate_after_a_pass_and_not_after_a_failure(checkout):
+    rotations = []
+    for number, script in enumerate([PASSES, PASSES, "false", PASSES, PASSES]):
+        checkout.write("source", f"change {number}")
+        checkout.write("second", script)
+        checkout.run()
+        rotations.append(int(checkout.ran["second"]))
+    assert rotations == [1, 2, 3, 3, 4]
+    assert checkout.run(USHER_ROTATION="7") == 0 and checkout.ran == {"first": "7", "second": "7"}
+
+
+def test_parts_are_chosen_by_name_from_both_targets(checkout):
+    assert checkout.run("check", "soak", "first") == 0 and sorted(checkout.ran) == ["first", "soak"]
+    assert "not run: second lint (make check)" in checkout.lines
+    assert checkout.run("check-extended") == 0 and checkout.listed("reused") == ["soak"]
+    assert checkout.run("check", "first", "third") == 2 and not checkout.ran
+    assert checkout.lines == ["make check has no part 'third'. The parts are: first second lint soak"]
+
+
+# The remaining tests are about the real table.
+@pytest.fixture
+def suites(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "tests/check")
+    import suites as table
+    return {suite.name: suite for part in {**table.CHECK, **table.EXTENDED}.values() for suite in part}
+
+
+def output_of(*command, **variables):
+    done = subprocess.run(command, cwd=ROOT, env={**ENVIRONMENT, **variables}, capture_output=True, text=True, timeout=600)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout.splitlines()
+
+
+def test_the_released_parts_exist():
+    released = ["programs", "analysis", "mutants", "fault", "soak", "charts", "scenario", *(f"cluster-{number}" for number in range(1, 7)),
+                *(f"kube-{number}" for number in range(1, 9))]
+    assert set(released) <= {*output_of("tests/run", "parts"), *output_of("tests/run", "extended-parts")}
+
+
+def test_the_agent_is_an_input_of_every_suite_and_no_page_is_one_of_the_cluster_suites(suites):
+    inputs = {name: output_of("git", "ls-files", "--", *suite.inputs) for name, suite in suites.items()}
+    assert all({"agent/main.c", "Makefile"} <= set(files) for files in inputs.values())
+    assert not [path for path in inputs["cluster-1"] if path.endswith(".md")]
+    assert all("docs/backup-restore.md" in inputs[name] for name in ("guides", "kube-1", "lint"))
+
+
+def collect(command, **variables):
+    lines = output_of("bash", "-c", f"{command} --collect-only".replace("tests/run-pytest", f"{sys.executable} -m pytest -q -p no:cacheprovider"), **variables)
+    return [line for line in lines if "::" in line]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("folder, names", [("tests/cluster", ("cluster-", "guides", "matrix-")), ("tests/kube", ("kube", "scenario"))])
+def test_the_two_targets_together_run_each_test_once(suites, folder, names):
+    chosen = [test for name, suite in suites.items() if name.startswith(names) for test in collect(suite.command, USHER_ROTATION="1")]
+    assert sorted(chosen) == sorted(collect(f"tests/run-pytest {folder}", USHER_VERSIONS="3.4,3.5,3.6,3.7"))
+
+
+@pytest.mark.slow
+def test_four_rotations_cover_every_version_of_every_scenario():
+    command = "tests/run-pytest tests/cluster tests/fault"
+    runs = [collect(f"{command} -m 'not extended'", USHER_ROTATION=str(rotation)) for rotation in range(5, 9)]
+    everything = collect(command, USHER_VERSIONS="3.4,3.5,3.6,3.7")
+    assert set().union(*runs) == set(everything)
+    for run in runs:
+        assert {test.partition("[")[0] for test in run} == {test.partition("[")[0] for test in everything}
+        assert len(run) < len(everything) / 2
