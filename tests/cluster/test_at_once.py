@@ -89,6 +89,7 @@ def test_two_lost_volumes_at_once(bed):
     assert not set(lost) & {int(member["ID"]) for member in bed.members(pods[0])}
 
 
+@pytest.mark.every_version
 def test_a_stranger_takes_the_seat_of_a_learner(bed):
     """Somebody's learner blocks the way, and never starts: the joiner says so by name, and goes on when a person removes it."""
     pods = bed.set(2, leave="asked")

@@ -119,6 +119,7 @@ def total(pods, counter):
     return sum(changes(pod)[counter] for pod in pods)
 
 
+@pytest.mark.every_version
 def test_one_member_uploads_every_change(bed, s3):
     pod, = start(bed, secure_pods(bed, s3, 1))
     workload = Workload(pod.client, seed=1)

@@ -103,6 +103,7 @@ def test_a_drained_etcd_votes_when_another_member_fails(bed, api, scheme):  # no
     assert names(bed, pods[0]) == ["etcd-0", "etcd-1", "etcd-2"]
 
 
+@pytest.mark.every_version
 def test_nothing_is_drained_that_the_quorum_may_need(bed, api):  # noqa: F811
     """Two remaining members tolerate no failure. etcd 3.4 may stop at once, so it is not drained even if three remain."""
     size = 4 if bed.version == "3.4" else 3

@@ -107,6 +107,7 @@ def test_five_to_three_survives_a_failure_while_a_drained_member_leads(bed, api)
         wait_members(bed, pods[:3])
 
 
+@pytest.mark.every_version
 def test_four_to_three_survives_the_failure_of_the_leader(bed, api):  # noqa: F811
     """The election and the removal need the drained member's vote."""
     pods = cluster(bed, api, 4)

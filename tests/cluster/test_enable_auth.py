@@ -45,6 +45,7 @@ def test_it_is_enabled_with_tls_and_again_after_a_restore(bed, secret):  # noqa:
     assert log.count("enabled etcd's authentication") == 2 and secret.read_text().strip() not in log
 
 
+@pytest.mark.every_version
 def test_a_new_cluster_grows_with_it(bed, secret):  # noqa: F811
     pods = bed.set(3, user="root", password_file=secret)
     for pod in pods:

@@ -106,6 +106,7 @@ def check_continuous_backup(bed, seed, requests, count):
         assert all(ttl == live.get(lease, ttl) for lease, ttl in leases.items())
 
 
+@pytest.mark.every_version
 def test_a_snapshot_and_its_segments_equal_the_original(bed):
     check_continuous_backup(bed, seed=8, requests=120, count=1)
 
@@ -116,6 +117,7 @@ def test_a_snapshot_and_its_segments_equal_the_original_at_many_revisions(bed):
 
 
 @pytest.mark.slow
+@pytest.mark.every_version
 def test_a_database_without_keys(bed):
     """At revision 1, and at a delete that was compacted. etcd 3.4 keeps no record of that."""
     pod, = bed.grow(bed.set(1))

@@ -1,8 +1,10 @@
 """Founding, growing, shrinking: the days of an ordinary set."""
+import pytest
 from bed import Writer
 from bed.process import wait_until
 
 
+@pytest.mark.every_version
 def test_found_and_grow_to_three(bed):
     """The first thing that anybody does."""
     pods = bed.grow(bed.set(3))
@@ -43,6 +45,7 @@ def test_one_three_one_under_writes(bed):
     bed.check(pods[:1])
 
 
+@pytest.mark.every_version
 def test_the_leader_leaves(bed):
     """The leader hands over before it goes."""
     pods = bed.grow(bed.set(3))

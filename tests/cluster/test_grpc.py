@@ -80,6 +80,7 @@ def live_through(bed, pods):
 
 
 @pytest.mark.versions("3.5", "3.6", "3.7")  # 3.4 has no --listen-client-http-urls
+@pytest.mark.every_version
 def test_a_port_of_grpc_alone(bed):
     """As of Kubernetes distributions that keep HTTP/1.1 away from etcd's clients."""
     pods = bed.set(3)
@@ -164,6 +165,7 @@ def assert_within(ours, theirs, where):
         assert ours == theirs, (where, ours, theirs)
 
 
+@pytest.mark.every_version
 def test_both_ways_say_the_same(bed, secret):  # noqa: F811
     """Every call that etcd-usher knows, where it is taken and where it is refused."""
     [pod] = bed.grow(bed.set(1, leave="asked"))

@@ -107,6 +107,7 @@ def token_errors(errors):
 needs_login_with_an_invalid_token = pytest.mark.versions("3.5", "3.6", "3.7")
 
 
+@pytest.mark.every_version
 def test_a_client_outlives_a_join_and_a_rolling_restart(bed):
     """Where etcd has the flags for it, the new member gets its data from a snapshot, which has no simple tokens."""
     short_log = ["--snapshot-count=100", "--snapshot-catchup-entries=10"] if bed.version >= "3.6" else []

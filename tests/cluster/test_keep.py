@@ -5,6 +5,7 @@ import resource
 import signal
 import subprocess
 
+import pytest
 from bed import Writer, call
 from bed.bed import USHER, etcd_binary
 from bed.client import encode, read_keys
@@ -34,6 +35,7 @@ def restored(bed, file):
                     f"--advertise-client-urls=http://{ip}:2379"], bed.folder / "restored.log", {}), f"{ip}:2379"
 
 
+@pytest.mark.every_version
 def test_snapshot_under_writes(bed):
     """Every write that was acknowledged before it began is in it; it comes from who does not lead, into a file or a pipe."""
     pods = bed.grow(bed.set(3))
@@ -119,6 +121,7 @@ def says(told, exit_code, words):
     assert told.returncode == exit_code and words in (told.stdout if exit_code == 0 else told.stderr).splitlines()[-1], told
 
 
+@pytest.mark.every_version
 def test_verify(bed):
     """The same under writes and compactions; then one member's data is another, as on a disk that forgot a write."""
     pods = bed.grow(bed.set(3, leave="asked"))

@@ -107,6 +107,7 @@ def test_an_api_server_of_ipv6(bed):
         bed.check(pods[:1])
 
 
+@pytest.mark.every_version
 def test_a_dead_node_goes_first(bed, api):
     """Scaled from three to one while the third's node is dead: its pod ends for ever, and two of three were the quorum."""
     pods = cluster(bed, api, 3)

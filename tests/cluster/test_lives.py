@@ -2,6 +2,7 @@
 import json
 import shutil
 
+import pytest
 from bed import Writer, call
 from bed.bed import unless_refused
 from bed.process import wait_until
@@ -11,6 +12,7 @@ def ids(pods):
     return [pod.member_id for pod in pods]
 
 
+@pytest.mark.every_version
 def test_rolling_restart_changes_nothing(bed):
     """Each pod restarts with its data: same IDs, nobody is removed."""
     pods = bed.grow(bed.set(3, leave="asked"))
@@ -34,6 +36,7 @@ def test_container_restart_of_etcd(bed):
     assert ids(pods) == before
 
 
+@pytest.mark.every_version
 def test_full_outage_heals(bed):
     """Everybody is gone at once; each comes back on its data without waiting for the others."""
     pods = bed.grow(bed.set(3, leave="asked"))
@@ -46,6 +49,7 @@ def test_full_outage_heals(bed):
     assert ids(pods) == before
 
 
+@pytest.mark.every_version
 def test_lost_volume_is_replaced(bed):
     """A volume is lost: the dead member is removed by its ID, and the pod joins anew."""
     pods = bed.grow(bed.set(3, leave="asked"))

@@ -36,6 +36,7 @@ def test_many_removed_members(bed, removals):
 
 
 @pytest.mark.versions("3.6", "3.7")  # older versions have no --max-learners
+@pytest.mark.every_version
 def test_more_members_than_fit_one_page(bed):
     pod, = bed.set(1, leave="asked")
     pod.etcd_flags = ["--max-learners=50"]

@@ -8,6 +8,7 @@ from bed.process import wait_until
 JOINS = int(os.environ.get("USHER_JOINS", "0"))  # if set, so many joins run whatever happens
 
 
+@pytest.mark.every_version
 def test_a_learner_that_missed_its_publish_entry_is_restarted(bed):
     """etcd decides the race, about evenly, so the pod joins again until it is lost."""
     pods = bed.set(2)

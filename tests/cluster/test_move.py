@@ -15,6 +15,7 @@ from bed.process import wait_until
 from test_tls_and_auth import secret  # noqa: F401
 
 
+@pytest.mark.every_version
 def test_move_under_writes(bed):
     """Three pods west, three pods east with the same names, west leaves; then a lost volume on the target, with the source gone for good."""
     west = bed.grow(bed.set(3))

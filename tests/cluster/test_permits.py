@@ -124,6 +124,7 @@ def test_claim_of_a_lost_volume_waits(bed):
 
 
 @pytest.mark.versions("3.4", "3.5", "3.6")
+@pytest.mark.every_version
 def test_mixed_versions(bed):
     """A set that is being upgraded: an older and a newer minor beside each other."""
     newer = {"3.4": "3.5", "3.5": "3.6", "3.6": "3.7"}[bed.version]

@@ -2,9 +2,11 @@
 import json
 import subprocess
 
+import pytest
 from bed.process import Process, wait_until
 
 
+@pytest.mark.every_version
 def test_render_config_starts_etcd(bed):
     """init --render-config: etcd.json alone starts etcd, with its gateway on (3.4 turns it off with a config file)."""
     pods = bed.set(2)

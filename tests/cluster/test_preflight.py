@@ -45,6 +45,7 @@ def others_version(bed):
     return "3.6.18" if bed.version == "3.4" else "3.7.5" if bed.version == "3.5" else "3.4.42"
 
 
+@pytest.mark.every_version
 def test_a_good_pair_and_mistakes(bed):
     """Three members and a new pod. Nothing speaks against it, and nothing is changed by asking; then one mistake at a time."""
     west = bed.grow(bed.set(3))
@@ -235,6 +236,7 @@ def test_another_region(bed, network):
 
 
 @pytest.mark.versions("3.5", "3.6", "3.7")
+@pytest.mark.every_version
 def test_one_of_five_is_away(bed):
     """Newer releases take a new member all the same: no reason to stop."""
     west = bed.grow(bed.set(5, leave="asked"))

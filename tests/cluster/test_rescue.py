@@ -24,6 +24,7 @@ def order(pod, *words, **settings):
     return done
 
 
+@pytest.mark.every_version
 def test_one_volume_of_three_is_left(bed):
     """Nobody whose volume may be newer is left behind unasked; the whole set goes on with what the last one has."""
     etcd_binary(bed.version, "etcdutl")

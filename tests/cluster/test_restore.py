@@ -48,6 +48,7 @@ def left_over(pod):
     return [path.name for path in pod.data.iterdir() if path.name.startswith(".usher-restore")]
 
 
+@pytest.mark.every_version
 def test_a_copy_of_a_cluster(bed):
     """Three members of another set join who founds from the snapshot; data of the original is foreign there."""
     original = bed.grow(bed.set(3))

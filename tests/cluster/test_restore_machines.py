@@ -74,6 +74,7 @@ def test_a_cluster_that_was_created_from_a_snapshot(bed):
     assert_replaced(created, [machine.start_and_wait()], has=["kept"])
 
 
+@pytest.mark.every_version
 def test_the_permit_twice_never_lowers_the_revision(bed):
     """Both times from the same snapshot, so the same bump alone would lead to the same revision."""
     etcd_binary(bed.version, "etcdutl")

@@ -70,6 +70,7 @@ def check(stateful_set, *words):
     return done.returncode, json.loads(done.stdout.splitlines()[-1])
 
 
+@pytest.mark.every_version
 def test_a_running_cluster_is_restored_with_the_current_password(bed, deploy):
     """The variable is left over from an installation, and does not stand for the flag."""
     snapshot = lost_cluster(bed, {"root": LOST, "app": "its own", **dict.fromkeys(CROWD)})

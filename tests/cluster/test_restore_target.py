@@ -76,6 +76,7 @@ def assert_restored(west, expected, above=0):
     assert found.revision >= max(above, expected.revision) + BUMP or west.pods[0].version == "3.4"
 
 
+@pytest.mark.every_version
 def test_a_running_cluster_goes_back_to_a_time_and_then_forward_on_its_old_timeline(bed, deploy):
     west = start_with_backup(bed, deploy)
     pod, = west.pods

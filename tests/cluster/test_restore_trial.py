@@ -41,6 +41,7 @@ def enable_auth(pod, password):
     client.ROOT_PASSWORD.append(password)
 
 
+@pytest.mark.every_version
 def test_the_others_serve_during_the_trial_and_its_data_is_used(bed, deploy):
     pods = bed.set(3)
     west, snapshot, original = start_with_snapshot(deploy, pods)

@@ -40,6 +40,7 @@ def is_killed(api, pod):
         return bool(select.select([launcher], [], [], 0)[0])
 
 
+@pytest.mark.every_version
 def test_a_removed_etcd_is_killed_and_a_restarting_one_is_not(bed, api):
     pods = cluster(bed, api, 4)
     api.replicas = 3

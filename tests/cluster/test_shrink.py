@@ -67,6 +67,7 @@ def hold(pod):
     return reader
 
 
+@pytest.mark.every_version
 def test_shrink(bed):
     """Under a client that writes: no write is lost, the leader comes last, and the history is dropped as far as it was said."""
     pods = bed.grow(bed.set(3))

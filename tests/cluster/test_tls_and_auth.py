@@ -75,6 +75,7 @@ def assert_waits(bed, pod, *words):
     assert not record.exists() or not json.loads(record.read_text()).get("claim"), record.read_text()
 
 
+@pytest.mark.every_version
 def test_client_certificates(bed):
     """Found, join, promote, leave, all of it over TLS with client certificates."""
     authority = Authority(bed.folder, "ours")
@@ -165,6 +166,7 @@ def check_with_auth(bed, pods, writer=None):
     bed.check(pods, writer)
 
 
+@pytest.mark.every_version
 def test_users_and_passwords(bed, secret):
     """With etcd's auth on: join, promote, leave; and a restart, after which etcd knows none of its old tokens."""
     pods = bed.set(3, user="root", password_file=secret)

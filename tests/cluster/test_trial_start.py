@@ -61,6 +61,7 @@ def start_with_config_file(bed, pod, **variables):
                            {"USHER_PLAN_DIR": str(pod.plan), "ETCD_ELECTION_TIMEOUT": "1"})  # invalid, but ignored beside a config file
 
 
+@pytest.mark.every_version
 def test_trial_with_a_config_file(bed):
     first, second = pods = bed.set(2, leave="asked")
     bed.grow([first])

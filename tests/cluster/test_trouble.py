@@ -3,6 +3,7 @@ import signal
 import subprocess
 import time
 
+import pytest
 from bed import Writer, call
 from bed.bed import USHER
 from bed.process import wait_until
@@ -114,6 +115,7 @@ def test_five_and_back_to_one(bed):
     bed.check(alive, writer)
 
 
+@pytest.mark.every_version
 def test_etcds_last_words(bed):
     """A voter comes back with a flag that its etcd refuses: the sidecar says what etcd said, and all is well once it is mended."""
     pods = bed.grow(bed.set(3, leave="asked"))

@@ -147,6 +147,7 @@ def numbered(count, prefix="/app/"):
     return {f"{prefix}{number:07}".encode(): f"value {number}" for number in range(count)}
 
 
+@pytest.mark.every_version
 def test_the_keys_equal_those_of_the_revision(start):
     """Keys with the bytes at which a page's bounds can go wrong, and with long common prefixes."""
     etcd, rng = start(), random.Random(47)

@@ -61,3 +61,9 @@ def test_all_lives_in_a_mixed_cluster(bed):
     bed.settle(pods)
     pods[2].stop()
     bed.check([pods[0], pods[1], pods[3]], writer)
+
+
+@pytest.mark.every_version
+def test_the_agent_logs_the_transaction_bug_of_versions_before_3_7(bed):
+    pod, = bed.grow(bed.set(1))
+    assert ("etcd issue 18667" in pod.sidecar.log.read_text()) == (bed.version != "3.7")
