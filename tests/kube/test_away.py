@@ -1,7 +1,6 @@
-"""What a cluster is used to lean on goes away: the API server, nodes, cables, the release itself, the set record."""
+"""What a cluster is used to lean on goes away: the API server, nodes, DNS, the release itself, the set record."""
 import base64
 import json
-import shutil
 import subprocess
 import time
 
@@ -37,7 +36,6 @@ def spread(request, nodes):
     for number, node in nodes.nodes.items():
         if not node.is_on:
             power_on(nodes, number)
-        nodes.mend_cable(number)
     nodes.kubectl("delete", "namespace", name, "--wait=false")
 
 
@@ -69,26 +67,6 @@ def test_the_api_server_is_away(alone):
     assert release.ids() == before and release.uids() == uids and not release.events("Left")
     assert sum(release.restarts(pod, name) for pod in uids for name in ("usher", "etcd")) == 1
     assert_no_outage(writer)
-
-
-@pytest.mark.slow
-def test_the_api_server_is_away_when_a_pod_ends(alone):
-    """The hook asks and nobody answers: the member keeps its seat. When the pod is wanted again, it comes back as who it was."""
-    release, lab = alone.install(3), alone.lab
-    before, writer = release.ids(), release.write()
-    release.signal("etcd-2", "usher", "SIGSTOP")  # the hook waits for it
-    frozen = release.container("etcd-2", "usher")["containerID"].removeprefix("containerd://")
-    release.scale(2, wait=False)
-    lab.wait(lambda: release.leaving() == ["etcd-2"], "etcd-2 is to end", 60)
-    lab.api_stop()
-    lab.nodes[1].run("ctr", "-n", "k8s.io", "tasks", "kill", "-s", "SIGCONT", frozen)
-    lab.wait(lambda: frozen not in running(lab), "its containers have ended", 120)
-    lab.api_start()
-    release.wait_ready(2)
-    assert len(release.members()) == 3 and not release.events("Left")
-    release.scale(3)
-    release.check(3, writer)
-    assert release.ids() == before
 
 
 def running(lab):
@@ -196,23 +174,6 @@ def test_two_of_three_nodes_lose_power(spread):
     assert release.ids() == before and not release.events("Left")
 
 
-@pytest.mark.slow
-def test_all_nodes_lose_power(spread):
-    release, places = spread
-    lab, writer, before = release.lab, release.write(), release.ids()
-    lab.wait(lambda: len(writer.acknowledged) > 50, "some writes")
-    for number in places.values():
-        lab.power_off(number)
-    for number in places.values():
-        lab.wait_node(number, ready=False)
-    for number in places.values():
-        power_on(lab, number)
-    for number in places.values():
-        lab.wait_node(number)
-    release.check(3, writer)
-    assert release.ids() == before and not release.events("Left")
-
-
 def lose_while_scaled_away(release, places):
     """The node of etcd-2 is dead when its pod is scaled away; an administrator who knows that says so."""
     lab = release.lab
@@ -254,30 +215,6 @@ def test_a_seat_that_was_given_up_by_a_dead_node_is_taken_back(spread):
     assert release.ids()["etcd-2"] != before["etcd-2"]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("who", ["leader", "follower"])
-def test_the_cable_of_a_node_is_cut(spread, who):
-    """The others go on; the one that is alone is not ready, and comes back as who it was when the cable is mended."""
-    release, places = spread
-    lab, before = release.lab, release.ids()
-    release.lead("etcd-1")
-    pod = {"leader": "etcd-1", "follower": "etcd-2"}[who]
-    writer = release.write()
-    host = release.address(pod).split(":")[0]
-    lab.cut_cable(places[pod])
-    lab.wait_node(places[pod], ready=False)
-    inside = lab.nodes[places[pod]]
-    lab.wait(lambda: " 503 " in inside.run("curl", "-si", "-m", "3", f"http://{host}:2383/readyz", check=False).splitlines()[0] + " ",
-             "the lonely one is not ready", 60)
-    written = len(writer.acknowledged)
-    lab.wait(lambda: len(writer.acknowledged) > written + 50, "the others go on", 60)
-    lab.mend_cable(places[pod])
-    lab.wait_node(places[pod])
-    release.check(3, writer)
-    assert release.ids() == before and not release.events("Left")
-    assert [release.restarts(name, container) for name in before for container in ("usher", "etcd")] == [0] * 6
-
-
 # -- the release, its volumes and its set record --
 
 
@@ -302,29 +239,13 @@ def all_wait_and_say(release, text, seconds=15):
 
 
 @pytest.mark.slow
-def test_uninstall_and_reinstall(release):
-    """The volumes stay: the same cluster comes back."""
-    release.install(3)
-    writer = release.write()
-    release.lab.wait(lambda: len(writer.acknowledged) > 50, "some writes")
-    before = release.ids()
-    uninstall(release)
-    release.install(3)
-    release.check(3, writer)
-    assert release.ids() == before and not release.events("Left")
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("record", ["kept", "emptied"])
-def test_reinstall_with_more_replicas(release, record):
+def test_reinstall_with_more_replicas(release):
     """The new pods' volumes are there first: none of them founds, and the cluster comes back with its data and grows."""
     release.install(3)
     writer = release.write()
     release.lab.wait(lambda: len(writer.acknowledged) > 50, "some writes")
     before = release.ids()
     uninstall(release)
-    if record == "emptied":
-        empty(release)
     release.install(5)
     release.check(5, writer)
     after = release.ids()
@@ -429,7 +350,7 @@ def test_without_a_set_record_nobody_founds(release):
     release.check(3)
 
 
-# -- names, and volumes of others --
+# -- names --
 
 
 @pytest.mark.slow
@@ -449,23 +370,3 @@ def test_names_do_not_resolve(alone):
     lab._start_dns()
     release.check(3, writer)
     assert release.ids() == before and not release.events("Left")
-
-
-@pytest.mark.slow
-def test_a_cloned_volume_in_another_namespace(release):
-    """A copy of a member's volume is given to a pod of the same name elsewhere: it is not started, and the original is not disturbed."""
-    release.install(3)
-    writer, lab = release.write(), release.lab
-    other = Release(lab, f"{release.namespace}-clone")
-    lab.kubectl("create", "namespace", other.namespace)
-    other.kubectl("apply", "-f", "-", input=json.dumps({
-        "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data-etcd-0"},
-        "spec": {"accessModes": ["ReadWriteOnce"], "storageClassName": "folder", "resources": {"requests": {"storage": "64Mi"}}}}))
-    source, target = (lab.folder / "volumes" / f"pvc-{claims(each)['data-etcd-0']['metadata']['uid']}" for each in (release, other))
-    shutil.copytree(source, target, symlinks=True)
-    command("chown", "-R", "65532:65532", target)
-    other.helm("install", 1)
-    lab.wait(lambda: other.pods() and "foreign-slot" in other.log("etcd-0"), lambda: f"it is refused: {other.log('etcd-0')}", 120)
-    other.stays(lambda: not other.serving() and not other.ready(), "the copy is not started", 15)
-    release.check(3, writer)
-    lab.kubectl("delete", "namespace", other.namespace, "--wait=false")

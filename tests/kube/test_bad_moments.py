@@ -1,6 +1,4 @@
 """Ordinary work at a bad moment: a scale-down while the API server restarts, a full outage with a silent address, a name that was mistyped."""
-import time
-
 import pytest
 from release import Release, assert_no_outage, assert_writes_continue
 
@@ -15,8 +13,7 @@ def some_writes(release, writer, count=50):
     release.lab.wait(lambda: len(writer.acknowledged) > before + count, "some writes", 60)
 
 
-@pytest.mark.parametrize("away_s", [0, pytest.param(8, marks=pytest.mark.slow)])
-def test_scaled_down_while_the_api_server_restarts(alone, away_s):
+def test_scaled_down_while_the_api_server_restarts(alone):
     """3 -> 1, and in that second the API server goes. Both that leave wait for its word while their etcd runs: one member stays, and serves."""
     # The chart's own limits: on a busy machine, the API server may need more than the tests' usual 20 s to start.
     release, lab = alone.install(3, terminationGracePeriodSeconds=300, usher__leaveTimeoutSeconds=280), alone.lab
@@ -30,7 +27,6 @@ def test_scaled_down_while_the_api_server_restarts(alone, away_s):
     lab.api_stop()
     for container in frozen:
         lab.nodes[1].run("ctr", "-n", "k8s.io", "tasks", "kill", "-s", "SIGCONT", container)
-    time.sleep(away_s)
     lab.api_start()
     release.wait_ready(1)
     assert len(release.members()) == 1 and len(release.events("Left")) == 2

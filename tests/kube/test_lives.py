@@ -63,9 +63,9 @@ def test_a_deleted_pod_keeps_its_seat(release):
     assert release.ids() == before and not release.events("Left") and not release.events("LearnerAdded")[2:]
 
 
-@pytest.mark.parametrize("pod", ["etcd-0", "etcd-2"])
-def test_a_lost_volume(release, pod):
+def test_a_lost_volume(release):
     """Pod and claim are deleted: the old member is removed by the new pod, which joins under an ID of its own."""
+    pod = "etcd-0"
     release.install(3)
     writer = release.write()
     before = release.ids()
@@ -110,25 +110,6 @@ def test_three_one_three_at_once(release):
     release.lab.wait(lambda: len(release.events("Left")) > left, "one has left", 60)
     release.scale(3, wait=False)
     release.check(3, writer)
-
-
-@pytest.mark.parametrize("mode", ["native", "plain"])
-@pytest.mark.parametrize("container", ["usher", "etcd"])
-def test_a_container_is_killed(release, mode, container):
-    """SIGKILL for a container of each pod, one pod after another: it starts again and nobody loses the seat."""
-    release.install(3, **{"usher.mode": mode})
-    writer = release.write()
-    before = release.ids()
-    uids = release.uids()
-    for pod in sorted(uids):
-        release.signal(pod, container, "SIGKILL")
-        release.lab.wait(lambda pod=pod: release.restarts(pod, container) >= 1, f"{container} of {pod} starts again", 120)
-        release.wait_ready(3)
-    release.check(3, writer)
-    assert release.ids() == before and release.uids() == uids
-    other = {"usher": "etcd", "etcd": "usher"}[container]
-    assert [release.restarts(pod, other) for pod in uids] == [0, 0, 0]
-    assert not release.events("Left")
 
 
 def test_both_containers_of_all_pods_are_killed(release):

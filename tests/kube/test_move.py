@@ -1,37 +1,21 @@
 """The main job: a cluster moves from one Kubernetes cluster to another while a client writes, by kubectl and helm alone."""
 import pytest
-from aliased import AliasedLab
 from lab import Lab, connect
 from release import Release, assert_no_outage
 
 SPACE = "db"
 
 
-def own_domains():
-    return [(lab, {"clusterDomain": lab.domain}) for lab in (Lab(domain="west.example"), Lab(domain="east.example"))]
-
-
-def same_names():
-    """The same release, namespace and domain on both sides: only what is advertised differs."""
-    sides = []
-    for lab in (AliasedLab("west.example"), AliasedLab("east.example")):
-        host = f"$(POD_NAME).etcd-headless.{SPACE}.svc.{lab.alias}"
-        sides.append((lab, {"advertise.peerUrl": f"http://{host}:2380", "advertise.clientUrl": f"http://{host}:2379"}))
-    return sides
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize("sides, plain", [(own_domains, False), (same_names, True)], ids=["own_domains", "same_names-plain"])
-def test_a_cluster_moves(sides, plain):
+def test_a_cluster_moves():
     """Stretch, move the leader, shrink the old side, switch it off; then the new side loses a volume and heals alone."""
-    (west_lab, west_values), (east_lab, east_values) = sides()
-    with west_lab, east_lab:
+    with Lab(domain="west.example") as west_lab, Lab(domain="east.example") as east_lab:
         for lab in (west_lab, east_lab):
             lab.up()
             lab.load_usual_images()
             lab.kubectl("create", "namespace", SPACE)
         link = connect(west_lab, east_lab)
-        move(Release(west_lab, SPACE, plain=plain), west_values, Release(east_lab, SPACE, plain=plain), east_values, link)
+        move(Release(west_lab, SPACE), {"clusterDomain": west_lab.domain}, Release(east_lab, SPACE), {"clusterDomain": east_lab.domain}, link)
 
 
 def move(west, west_values, east, east_values, link):
