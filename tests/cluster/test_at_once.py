@@ -108,11 +108,11 @@ def test_a_learner_with_a_comma_in_its_url(bed):
     pods[0].start_and_wait()
     added = call(pods[0].client, "/v3/cluster/member/add", {"peerURLs": ["http://a,b:2380"], "isLearner": True})["member"]
     pods[1].begin()
-    wait_until(lambda: "http://a,b:2380)" in (pods[1].folder / "init.log").read_text(), "it names the odd one", limit=30)
+    wait_until(lambda: "http://a,b:2380)" in (pods[1].folder / "init.log").read_text(), "it names the odd one")
     assert pods[0].probe()[0] == 200, pods[0].probe("/readyz?verbose")
     pods[0].sidecar.kill()
     pods[0].start_sidecar()
-    pods[0].wait_ready(limit=20)
+    pods[0].wait_ready()
     call(pods[0].client, "/v3/cluster/member/remove", {"ID": added["ID"]})
     wait_until(pods[1].go_on, "init ends")
     bed.check(pods)

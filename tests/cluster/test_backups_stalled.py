@@ -19,7 +19,7 @@ MINUTE = 60
 
 def wait_for_failure(pod):
     """Returns the cause, which the status, the log and the metrics all report."""
-    cause = wait_until(lambda: told(pod)["failure"], "the snapshot has failed", MINUTE + 15, every=0.5)
+    cause = wait_until(lambda: told(pod)["failure"], "the snapshot has failed", 2 * MINUTE, every=0.5)
     assert log_of(pod, "schedule-failed") and "etcd_usher_snapshot_failures_total 0\n" not in pod.probe("/metrics")[1]
     return cause
 

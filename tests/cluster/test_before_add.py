@@ -28,7 +28,7 @@ def waits_for(pod, reason, *words):
     """Its init waits for that reason, and names these."""
     def is_told():
         return any(f'"reason":"{reason}"' in line and all(word in line for word in words) for line in said(pod).splitlines())
-    wait_until(is_told, lambda: f"{reason} {words}: {said(pod)[-3000:]}", 40)
+    wait_until(is_told, lambda: f"{reason} {words}: {said(pod)[-3000:]}")
 
 
 def finish(pod):
@@ -93,7 +93,7 @@ def test_a_quota_below_the_database(bed):
     pods[1].env_extra = {"ETCD_QUOTA_BACKEND_BYTES": str(100 * 1000 * 1000)}
     pods[1].start_and_wait()
     call(pods[0].client, "/v3/kv/put", {"key": "YQ==", "value": "Yg=="})
-    wait_until(lambda: "has --quota-backend-bytes=2147483648, but this member has 100000000" in (pods[1].folder / "sidecar.log").read_text(), "the difference is told", 20)
+    wait_until(lambda: "has --quota-backend-bytes=2147483648, but this member has 100000000" in (pods[1].folder / "sidecar.log").read_text(), "the difference is told")
     bed.check(pods)
 
 
@@ -105,7 +105,7 @@ def test_a_restart_with_a_quota_below_the_database(bed):
     pods[2].stop()
     pods[2].etcd_flags = ["--quota-backend-bytes=10000000"]
     pods[2].start()
-    wait_until(lambda: "--quota-backend-bytes is 10000000" in (pods[2].folder / "etcd.log").read_text(), "its launcher refuses", 30)
+    wait_until(lambda: "--quota-backend-bytes is 10000000" in (pods[2].folder / "etcd.log").read_text(), "its launcher refuses")
     call(pods[0].client, "/v3/kv/put", {"key": "YQ==", "value": "Yg=="})
     pods[2].stop()
     pods[2].etcd_flags = []

@@ -181,7 +181,7 @@ def test_the_shipper_ends_with_its_sidecar_although_the_store_fails(bed, s3):
         put(pod, "pending")
         wait_until(lambda: changes(pod)["lag_seconds"] > 0, "the change waits for its upload")
         pod.sidecar.kill()
-        assert select.select([shipper], [], [], 30)[0], "the shipper keeps retrying"
+        wait_until(lambda: select.select([shipper], [], [], 0)[0], "the shipper exits")
     finally:
         with contextlib.suppress(ProcessLookupError):
             signal.pidfd_send_signal(shipper, signal.SIGKILL)

@@ -68,7 +68,7 @@ def test_outage_heals_without_a_name_for_ourselves(bed):
     pod.kill()
     pod.new_life()
     pod.flags["local-endpoint"] = "http://etcd-0.etcd.no-such-name.invalid:2379"
-    assert pod.init("--timeout=15s").returncode == 0
+    assert pod.init().returncode == 0
     del pod.flags["local-endpoint"]
     pod.start_and_wait()
     bed.check([pod])

@@ -22,7 +22,7 @@ REFUSED = "unhealthy cluster"
 
 
 def wait_logged(pod, text):
-    wait_until(lambda: text in (pod.folder / "sidecar.log").read_text(), f"{pod.name} logs '{text}'", 20)
+    wait_until(lambda: text in (pod.folder / "sidecar.log").read_text(), f"{pod.name} logs '{text}'")
 
 
 def restart_etcd(pods, leave_first=False):

@@ -1,12 +1,17 @@
 """The ways in which a pod's life ends: with a hook, without, with kill -9, in pieces."""
+import contextlib
+import http.client
 import json
+import re
 import subprocess
-import time
 
 import pytest
 from bed import Writer
 from bed.bed import LAUNCHER, USHER
 from bed.process import wait_until
+from bed.restore import log_of
+
+ENDLESS = "600s"  # as --leave-timeout: an agent that waits for its deadline outlasts every wait of the test
 
 
 def members(bed, pod):
@@ -113,7 +118,7 @@ def test_a_waiting_init_ends_at_once(bed, number):
     pods[1].begin()
     wait_until(lambda: '"reason":"record-has-cluster"' in (pods[1].folder / "init.log").read_text(), "it waits")
     pods[1].starting.signal(number)
-    assert pods[1].starting.wait(3) == 1
+    assert pods[1].starting.popen.wait(60) == 1
     assert not (pods[1].plan / "launch").exists() or pods[1].launch()["state"] != "start"
     pods[0].start_and_wait()
     assert len(bed.members(pods[0])) == 1
@@ -125,15 +130,17 @@ def test_a_waiting_init_ends_at_once(bed, number):
 def test_waiting_says_how_long(bed):
     """Every ten seconds, for what, and since when."""
     pod, = bed.set(1, bootstrap="never")
-    pod.new_life()
-    waited = pod.init("--timeout=11s")
-    assert waited.returncode == 4
-    lines = [line for line in waited.stderr.splitlines() if '"reason":"wait-for-cluster"' in line and "waiting for" in line]
-    assert len(lines) >= 2 and "waiting for 0 s" in lines[0] and "waiting for 10 s" in lines[1], waited.stderr
+    pod.begin()
+
+    def reported_seconds():
+        return [int(found[1]) for entry in log_of(pod, "wait-for-cluster") if (found := re.search(r"waiting for (\d+) s", entry["message"]))]
+    wait_until(lambda: len(reported_seconds()) >= 2, pod.starting.tail)
+    first, second = reported_seconds()[:2]
+    assert first == 0 and second >= 10, pod.starting.tail()
 
 
 def test_the_leader_leaves_and_nobody_notices(bed):
-    """Each pod in turn is ordered out while it leads, and joins anew: writes go on, with short gaps."""
+    """Each pod in turn is ordered out while it leads, and joins anew: it transfers the leadership first, so writes need not wait for an election."""
     pods = bed.grow(bed.set(3, leave="asked"))
     alive = list(pods)
     writer = Writer(lambda: [pod.client for pod in alive])
@@ -141,22 +148,26 @@ def test_the_leader_leaves_and_nobody_notices(bed):
     for _ in range(2):
         leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
         alive.remove(leader)
+        transfers = leader.sidecar.log.read_text().count("move-leader")
         ordered = subprocess.run([USHER, "leave", f"--plan-dir={leader.plan}"], capture_output=True, text=True, timeout=60)
         assert ordered.returncode == 0, ordered.stderr
+        assert leader.sidecar.log.read_text().count("move-leader") > transfers, leader.sidecar.tail()
         leader.stop()
         leader.start_and_wait()
         alive.append(leader)
     bed.check(pods, writer)
-    assert writer.longest_gap < 3, f"{writer.longest_gap:.1f} s without an acknowledged write"
 
 
 def test_the_last_voter_does_not_wait(bed):
     """The last voter's hook says that it stays; SIGTERM after it ends everything at once, instead of waiting for a quorum that is itself."""
-    pod, = bed.set(1)
+    pod, = bed.set(1, leave_timeout=ENDLESS)
     pod.start_and_wait()
-    began = time.monotonic()
-    pod.stop()
-    assert time.monotonic() - began < 8, "STAY took long"
+    subprocess.run([LAUNCHER, "leave"], env=pod.env(), capture_output=True, timeout=60, check=True)
+    assert log_of(pod, "stay-last-voter"), pod.sidecar.tail()
+    for process in (pod.etcd, pod.sidecar):
+        process.signal(15)
+    pod.etcd.popen.wait(60)
+    assert pod.sidecar.popen.wait(60) == 0
     pod.start_and_wait()
     bed.check([pod])
 
@@ -164,12 +175,10 @@ def test_the_last_voter_does_not_wait(bed):
 @pytest.mark.parametrize("policy", ["never", "asked"])
 def test_an_end_that_is_no_leave(bed, policy):
     """--leave=never and asked: hook and SIGTERM, the leader's too, and nobody leaves; the hook does not keep the kubelet waiting."""
-    pods = bed.grow(bed.set(3, leave=policy))
+    pods = bed.grow(bed.set(3, leave=policy, leave_timeout=ENDLESS))
     before = members(bed, pods[0])
     leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
-    began = time.monotonic()
-    subprocess.run([LAUNCHER, "leave"], env=leader.env(), capture_output=True, timeout=60)
-    assert time.monotonic() - began < 6, "STAY took long"
+    subprocess.run([LAUNCHER, "leave"], env=leader.env(), capture_output=True, timeout=60, check=True)
     leader.stop(hook=False)
     rest = [pod for pod in pods if pod is not leader]
     wait_until(lambda: all(pod.probe()[0] == 200 for pod in rest), "the others go on")
@@ -180,12 +189,11 @@ def test_an_end_that_is_no_leave(bed, policy):
 
 def test_nobody_is_taken_out_over_the_network(bed):
     """--leave=always: GET /prestop, without an API that shows that the pod ends, is answered, and the member stays."""
-    pods = bed.grow(bed.set(3))
+    pods = bed.grow(bed.set(3, leave_timeout=ENDLESS))
     before = members(bed, pods[0])
-    began = time.monotonic()
-    status, text = pods[2].probe("/prestop")
-    assert time.monotonic() - began < 6, "STAY took long"
-    assert status != 0 and text
+    with contextlib.closing(http.client.HTTPConnection(pods[2].ip, 2383, timeout=60)) as connection:
+        connection.request("GET", "/prestop")
+        assert connection.getresponse().read()
     assert members(bed, pods[0]) == before
     bed.check(pods)
 

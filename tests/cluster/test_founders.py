@@ -224,7 +224,7 @@ def test_a_fresh_install_where_one_moved_away(bed, record):
     west[0].env_extra = {}
     west[0].lose_volume()
     west[0].new_life()
-    fresh = west[0].init("--timeout=15s")
+    fresh = west[0].init()
     assert fresh.returncode == 3 and "moved-away" in fresh.stderr, fresh.stderr
     assert len(bed.members(east[0])) == 3
 

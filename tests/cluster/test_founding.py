@@ -47,7 +47,7 @@ def test_the_others_remember_a_cluster_that_is_down(bed):
     pods[0].lose_volume()
     pods[0].flags["listen"] = f"{pods[0].ip}:2390"  # set up anew, with another port than the others still have
     pods[0].begin()
-    wait_until(lambda: '"reason":"cluster-remembered"' in (pods[0].folder / "init.log").read_text() or not pods[0].starting.is_running, "it decides", 30)
+    wait_until(lambda: '"reason":"cluster-remembered"' in (pods[0].folder / "init.log").read_text() or not pods[0].starting.is_running, "it decides")
     assert pods[0].starting.is_running, "a second cluster is founded"
     pods[0].permit(f"replace={ours:x}")  # without a set record a person says that the volume is lost
     for pod in pods[1:]:
@@ -79,8 +79,8 @@ def test_one_that_has_read_nothing_yet_is_waited_for(bed):
     words = {"version": "0.1.0", "cluster_id": None, "age_seconds": {"snapshot": None}}
     with speaks(second.ip, 2383, words):
         first.begin()
-        wait_until(lambda: '"reason":"silent-endpoints"' in (first.folder / "init.log").read_text() or not first.starting.is_running, "it decides", 30)
+        wait_until(lambda: '"reason":"silent-endpoints"' in (first.folder / "init.log").read_text() or not first.starting.is_running, "it decides")
         assert first.starting.is_running, "it founds"
         words["age_seconds"]["snapshot"] = 0.1
-        wait_until(first.go_on, "it founds once the other one knows", 30)
+        wait_until(first.go_on, "it founds once the other one knows")
     first.wait_ready()

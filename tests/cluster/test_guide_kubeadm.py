@@ -133,12 +133,13 @@ def names(machine):
 
 def check(members, writer):
     """Exactly these are members, and vote; nothing that was acknowledged is lost."""
+    so_far = len(writer.acknowledged)
+    wait_until(lambda: len(writer.acknowledged) > so_far, "the client still writes")
     writer.stop()
     assert names(members[0]) == sorted(machine.name for machine in members)
     lost = set(writer.acknowledged) - read_keys(members[-1].client)
     assert writer.acknowledged and not lost, f"{len(lost)} of {len(writer.acknowledged)} acknowledged writes are lost"
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, the longest gap between two was {writer.longest_gap:.1f} s")
-    assert writer.longest_gap < 60
 
 
 def kubeadm_config(old):

@@ -129,7 +129,7 @@ def wait_for_stall(pod, reason, age=STALLED_AFTER):
     """Named as stalled, once: in /status, in /metrics, and in the log with its ID, its name and how long."""
     def is_stalled():
         return (status(pod, "learner") or {}).get("is_stalled")
-    wait_until(is_stalled, lambda: f"it is stalled: {pod.probe('/status')[1]}", limit=age + 40)
+    wait_until(is_stalled, lambda: f"it is stalled: {pod.probe('/status')[1]}", limit=age + 60)
     learner, measured = status(pod, "learner"), metrics(pod)
     assert learner["seconds_without_progress"] >= age, learner
     assert measured["etcd_usher_learner_stalled"] == 1 and measured["etcd_usher_learner_idle_seconds"] >= age
@@ -229,11 +229,11 @@ def test_a_learner_that_never_started_blocks_by_name(bed):
     blocker, = learners(bed, pods[0])
     words = rf"learner {blocker:x} \(etcd-1, {pods[1].peer}\) was added but never started, seen for (\d+) s"
     pods[2].begin()
-    wait_until(lambda: [line for line in said(pods[2], "waiting for", "init") if re.search(words, line)], "init says for whom it waits", limit=30)
+    wait_until(lambda: [line for line in said(pods[2], "waiting for", "init") if re.search(words, line)], "init says for whom it waits")
     wait_until(lambda: [line for line in said(pods[2], "waiting for", "init") if re.search(words, line) and int(re.search(words, line)[1]) >= 9],
-               "and for how long", limit=30)
+               "and for how long")
     seconds = f'etcd_usher_other_learner_seconds{{member="{blocker:x}",started="false"}}'
-    wait_until(lambda: metrics(pods[0]).get(seconds, 0) > 5, lambda: f"the voter's metric: {metrics(pods[0])}", limit=30)
+    wait_until(lambda: metrics(pods[0]).get(seconds, 0) > 5, lambda: f"the voter's metric: {metrics(pods[0])}")
     told = status(pods[0], "other_learner")
     assert int(told["id"], 16) == blocker and told["is_started"] is False and re.search(words, told["text"]), told
     pods[1].start_etcd()
@@ -255,11 +255,11 @@ def test_a_learner_that_never_started_is_reported_by_voters(bed):
     blocker, = learners(bed, pods[0])
     pods[2].new_life()
     pods[2].start_sidecar("--with-init")
-    wait_until(lambda: said(pods[0], "blocks new members"), "the voter says so", limit=STALLED_AFTER + 40)
+    wait_until(lambda: said(pods[0], "blocks new members"), "the voter says so", limit=STALLED_AFTER + 60)
     line, = said(pods[0], "blocks new members")
     words = re.search(rf"learner {blocker:x} \(etcd-1, {pods[1].peer}\) was added but never started, seen for (\d+) s", line)
     assert words and int(words[1]) >= STALLED_AFTER, line
-    wait_until(lambda: status(pods[2], "waiting")["seconds"] > STALLED_AFTER - 10, "the joiner counts how long it has waited", limit=STALLED_AFTER)
+    wait_until(lambda: status(pods[2], "waiting")["seconds"] > STALLED_AFTER - 10, "the joiner counts how long it has waited", limit=STALLED_AFTER + 60)
     waiting = status(pods[2], "waiting")
     assert waiting["reason"] == "learner-before-us" and f"learner {blocker:x} (etcd-1" in waiting["text"], waiting
     measured = metrics(pods[2])

@@ -245,7 +245,7 @@ def test_lost_quorum_shows_and_comes_back(bed):
     pods = bed.grow(bed.set(3, leave="asked"))
     for pod in pods[1:]:
         pod.etcd.kill()
-    wait_until(lambda: pods[0].probe()[0] == 503, "not ready without quorum", limit=15)
+    wait_until(lambda: pods[0].probe()[0] == 503, "not ready without quorum")
     assert pods[0].probe("/livez")[0] == 200 and pods[0].probe("/etcd/livez")[0] == 200
     for pod in pods[1:]:
         pod.start_etcd()

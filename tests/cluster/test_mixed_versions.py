@@ -261,7 +261,7 @@ def test_a_volume_is_lost_in_a_downgrade(bed):
 
 
 def v2(pod, method, key, body=None):
-    connection = http.client.HTTPConnection(*pod.client.split(":"), timeout=5)
+    connection = http.client.HTTPConnection(*pod.client.split(":"), timeout=30)
     connection.request(method, f"/v2/keys/{key}", body, {"Content-Type": "application/x-www-form-urlencoded"})
     reply = connection.getresponse()
     assert reply.status in (200, 201), reply.read()

@@ -39,7 +39,7 @@ def grown(bed):
 def test_it_waits_for_those_whom_the_record_names(bed, grown):
     pods = grown()
     pods[0].begin()
-    wait_until(lambda: "first: etcd-1, etcd-2" in (pods[0].folder / "init.log").read_text(), "it waits", 20)
+    wait_until(lambda: "first: etcd-1, etcd-2" in (pods[0].folder / "init.log").read_text(), "it waits")
     for pod in pods[1:]:
         pod.start()
     wait_until(pods[0].go_on, "it joins anew", 60)
@@ -55,10 +55,10 @@ def test_without_a_record_newer_data_stays(bed, grown):
     pods[0].start().wait_serving()
     pods[1].etcd.signal(signal.SIGCONT)
     pods[2].begin()
-    wait_until(lambda: '"reason":"cluster-is-older"' in (pods[2].folder / "init.log").read_text(), "it waits", 20)
-    wait_until(lambda: '"reason":"cluster-is-older"' in (pods[1].folder / "sidecar.log").read_text(), "it stays", 20)
+    wait_until(lambda: '"reason":"cluster-is-older"' in (pods[2].folder / "init.log").read_text(), "it waits")
+    wait_until(lambda: '"reason":"cluster-is-older"' in (pods[1].folder / "sidecar.log").read_text(), "it stays")
     pods[0].kill()
-    wait_until(pods[2].go_on, "it starts", 30)
+    wait_until(pods[2].go_on, "it starts")
     for pod in pods[1:]:
         pod.wait_ready()
     pods[0].start_and_wait()
@@ -87,7 +87,7 @@ def test_the_newest_volume_does_not_follow_older_ones(bed):
         pod.start()
     pods[0].wait_ready()
     pods[2].begin()
-    wait_until(lambda: '"reason":"cluster-is-older"' in (pods[2].folder / "init.log").read_text(), "it waits", 20)
+    wait_until(lambda: '"reason":"cluster-is-older"' in (pods[2].folder / "init.log").read_text(), "it waits")
     pods[2].permit(f"archive={newest:x}")
     wait_until(pods[2].go_on, "it joins anew", 60)
     bed.check(pods)

@@ -73,7 +73,7 @@ def test_a_permit_left_over_holds_nothing_up(bed):
     lock.unlink()
     lock.mkdir()
     pods[0].new_life()
-    done = pods[0].init("--timeout=10s")
+    done = pods[0].init()
     assert done.returncode == 0 and pods[0].launch()["state"] == "start", done.stderr
     assert bed.record()["permit"] == left_over
 
@@ -142,6 +142,8 @@ def test_source_gone_for_good(bed):
     """After a move the source's endpoints are dead: the target finds its own cluster by the client URLs last seen."""
     west = bed.grow(bed.set(1))
     east = bed.set(3, "east", join=west, bootstrap="never")
+    for pod in east:
+        pod.env_extra["USHER_ORPHAN_AFTER"] = "600s"  # so that only its own sidecar can promote a learner
     bed.grow(east)
     west[0].stop()
     west[0].kill()
@@ -149,5 +151,5 @@ def test_source_gone_for_good(bed):
         pod.flags["endpoints"] = f"http://{west[0].client}"
     east[2].kill()
     east[2].lose_volume()
-    east[2].start().wait_ready(20)  # well before anybody would take it for an orphan
+    east[2].start_and_wait()
     bed.check(east)

@@ -104,11 +104,11 @@ def test_both_ways(bed):
         return done.returncode, finding["name"], finding["sentence"]
     assert tried()[:2] == (3, "refused")
     east.new_life()
-    waiting = Process([USHER, "preflight", *east.common(), "--listen-for=60s"], bed.folder / "preflight.log", east.env())
+    waiting = Process([USHER, "preflight", *east.common(), "--listen-for=10m"], bed.folder / "preflight.log", east.env())
     wait_until(lambda: f"--reach={east.peer}" in waiting.tail(), waiting.tail)
     code, name, sentence = tried()
     assert (code, name) == (0, "reached") and "preflight" in sentence
-    assert waiting.wait(30) == 0 and "(way-back)" in waiting.tail(100), waiting.tail(100)  # each member's machine has come: it ends
+    assert waiting.popen.wait(60) == 0 and "(way-back)" in waiting.tail(100), waiting.tail(100)  # each member's machine has come: it ends
     assert tried()[:2] == (3, "refused")
     east.start_and_wait()
     assert tried()[0] == 0 and "etcd responds" in tried()[2]
@@ -130,7 +130,7 @@ def test_beside_a_pod_that_waits(bed):
     east.starting.kill()
     east.flags.update({"bootstrap": "record", "endpoints": f"http://{west[0].client}"})
     east.start().wait_ready_restarting()  # etcd gets its port
-    assert listening.wait(20) == 0, listening.tail()
+    assert listening.popen.wait(60) == 0, listening.tail()
 
 
 def test_a_full_database(bed):

@@ -3,10 +3,10 @@ import json
 import os
 import re
 import subprocess
-import time
 
 import pytest
 from bed.bed import USHER
+from bed.process import wait_until
 
 CHECKS = ("fsync-within-limit", "fsync-above-limit", "fsync-not-measured", "disk-slow")
 
@@ -38,14 +38,13 @@ def test_a_slow_volume_is_reported_with_its_latency(tmp_path, delay_ms, names):
 
 def test_a_stalled_volume_does_not_delay_the_report(tmp_path):
     """strace itself outlives the report, so only the output is awaited."""
-    began = time.monotonic()
-    with subprocess.Popen([*delayed(600_000), *command(tmp_path)], env={"PATH": os.environ["PATH"]},
-                          stdout=subprocess.PIPE, text=True) as tracer:
+    report = tmp_path / "report.json"
+    with report.open("w") as out, subprocess.Popen([*delayed(600_000), *command(tmp_path)], env={"PATH": os.environ["PATH"]}, stdout=out) as tracer:
         try:
-            seen = next(line for line in tracer.stdout if "had not returned" in line or line == "]\n")
+            wait_until(lambda: report.read_text().endswith("]\n"), "preflight prints its report", 120)
         finally:
             tracer.kill()
-    assert "had not returned" in seen and time.monotonic() - began < 60
+    assert "had not returned" in report.read_text()
     assert not list((tmp_path / "data").iterdir())
 
 

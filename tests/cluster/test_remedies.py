@@ -30,7 +30,7 @@ def test_forget_with_two_client_urls_per_member(bed, second):
         pod.new_life()
     offers = [re.search(r"echo '[^']*' > '[^']*'", pod.init("--timeout=3s").stderr) for pod in reversed(pods)]
     assert offers[0] is None, "etcd-0 might still have had the data"
-    subprocess.run(offers[1][0], shell=True, check=True, timeout=10)
+    subprocess.run(offers[1][0], shell=True, check=True, timeout=60)
     assert Cluster.of(bed.grow(pods)[1]).id != old.id
 
 

@@ -35,7 +35,7 @@ def test_one_volume_of_three_is_left(bed):
     served = order(pods[1], "rescue", "--output=json")
     assert served.returncode == 3 and json.loads(served.stdout)["reason"] == "rescue-not-needed"
     wrong = {"USHER_SET_RECORD": "", "USHER_ENDPOINTS": ",".join(f"https://{pod.client}" for pod in pods)}
-    blind = order(pods[1], "rescue", "--output=json", "--timeout=1s", f"--gone={pods[0].name},{pods[2].name}", **wrong)
+    blind = order(pods[1], "rescue", "--output=json", "--timeout=5s", f"--gone={pods[0].name},{pods[2].name}", **wrong)
     assert blind.returncode == 3 and json.loads(blind.stdout)["reason"] == "rescue-not-needed", "whom we cannot ask is not gone"
     for pod in pods:
         pod.kill()
@@ -51,7 +51,7 @@ def test_one_volume_of_three_is_left(bed):
     pods[2].sidecar.kill()
     pods[2].start_sidecar(f"--listen={pods[2].ip}:2393")
     assert order(pods[2], "rescue", f"--gone={pods[1].name}", "--listen=:2393").returncode == 0
-    assert order(pods[2], "rescue", f"--gone={pods[1].name}", "--timeout=1s").returncode == 3, "its port is unknown"
+    assert order(pods[2], "rescue", f"--gone={pods[1].name}", "--timeout=5s").returncode == 3, "its port is unknown"
     file = bed.folder / "rescued.db"
     taken = order(pods[2], "snapshot", file, "--from-volume")
     assert taken.returncode == 0, taken.stderr
@@ -93,7 +93,7 @@ def test_a_damaged_volume_is_no_choice(bed):
         pod.start()
     refused = order(pods[2], "rescue")
     assert refused.returncode == 3 and f"{pods[1].name} (" in refused.stderr and message_of("rescue-unread") in refused.stderr, refused.stderr
-    allowed = order(pods[2], "rescue", "--timeout=1s", f"--gone={pods[1].name}")
+    allowed = order(pods[2], "rescue", "--timeout=5s", f"--gone={pods[1].name}")
     assert allowed.returncode == 0 and allowed.stdout.splitlines()[-1].startswith(f"{pods[2].name} "), allowed.stdout
     file = bed.folder / "rescued.db"
     assert order(pods[1], "snapshot", file, "--from-volume").returncode == 1 and not file.exists()

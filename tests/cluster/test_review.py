@@ -22,7 +22,7 @@ def test_first_start_of_the_founder_is_cut_short(bed):
     (pod.data / "member/snap").mkdir(parents=True)
     (pod.data / "member/snap/db").touch()
     pod.new_life()
-    again = pod.init("--timeout=5s")
+    again = pod.init()
     assert again.returncode == 0, again.stderr
     assert pod.launch()["initial-cluster-state"] == "new"
     assert pod.launch()["initial-cluster-token"] == before["initial-cluster-token"]
@@ -110,7 +110,7 @@ def test_forget_after_the_member_folder_is_gone(bed):
     shutil.rmtree(pod.data / "member")
     pod.permit(f"forget={first}")
     pod.new_life()
-    again = pod.init("--timeout=10s")
+    again = pod.init()
     assert again.returncode == 0, again.stderr
     pod.start_etcd()
     pod.start_sidecar()

@@ -103,7 +103,7 @@ def test_one_after_another(bed):
         wait_until(lambda: f"defragmenting {first.name} (" in asked.tail(), "the first one")
         wait_until(lambda: first.probe()[0] == 503, "who stands still is not ready")
         asked.signal(signal.SIGINT)
-        assert asked.wait(20) == 4 and f"shrink: {first.name} (" in asked.tail() and message_of("shrink-open") in asked.tail(), asked.tail()
+        assert asked.popen.wait(60) == 4 and f"shrink: {first.name} (" in asked.tail() and message_of("shrink-open") in asked.tail(), asked.tail()
         assert size_of(second) == before[second.name] and size_of(last) == before[last.name]
         another = Process([USHER, "shrink", f"--endpoints=http://{last.client}"], bed.folder / "shrink.log", {})
         wait_until(lambda: f"waiting for {first.name} (" in another.tail(), "it waits for who was told by somebody else, too")

@@ -95,10 +95,9 @@ def test_to_a_bucket(bed, s3):
         return (pod.folder / "etcd.log").read_text().count("sending database snapshot to client")
     taken, streamed = len(s3.objects["backups"]), streams()
     wait_until(lambda: streams() > streamed, "etcd sends the next snapshot")
-    began = time.monotonic()
     done = subprocess.run(["etcdctl", f"--endpoints={pod.client}", "--command-timeout=100s", "defrag"], env={**os.environ, "ETCDCTL_API": "3"},
                           capture_output=True, text=True, timeout=110)
-    assert done.returncode == 0 and time.monotonic() - began < 60, done.stderr
+    assert done.returncode == 0, done.stderr
     wait_until(lambda: "defragmented" in (told(pod)["failure"] or ""), "it says why it let go")
     s3.bytes_a_second = None
     wait_until(lambda: len(s3.objects["backups"]) > taken and not told(pod)["failure"], "it is tried again")

@@ -59,14 +59,14 @@ def test_snapshot_in_s3(bed, s3):
 
     s3.stall_after = 1_000_000
     process = begun(USHER_TIMEOUT="1500ms")
-    assert process.wait(30) == 4 and f"waiting for {s3.url[7:]}" in process.tail(), process.tail()
+    assert process.popen.wait(60) == 4 and f"waiting for {s3.url[7:]}" in process.tail(), process.tail()
     process = begun()
     process.signal(signal.SIGTERM)
-    assert process.wait(30) == 1 and re.search("operation was interrupted|snapshot was canceled", process.tail()), process.tail()
+    assert process.popen.wait(60) == 1 and re.search("operation was interrupted|snapshot was canceled", process.tail()), process.tail()
     process = begun()
     pod.etcd.kill()
     s3.go_on()
-    assert process.wait(30) == 1 and "was not written. Seen: the snapshot stream was interrupted" in process.tail(), process.tail()
+    assert process.popen.wait(60) == 1 and "was not written. Seen: the snapshot stream was interrupted" in process.tail(), process.tail()
     time.sleep(0.1)
     assert list(stored) == [name]
 

@@ -141,7 +141,7 @@ def login(pod, password="secret"):
             return call(pod.client, "/v3/auth/authenticate", {"name": "root", "password": password}, timeout=2.0)["token"]
         except OSError:
             return None
-    plain.HEADERS["Authorization"] = wait_until(token, f"{pod.name} takes a login", 15)
+    plain.HEADERS["Authorization"] = wait_until(token, f"{pod.name} takes a login")
 
 
 def enable_auth(pod):

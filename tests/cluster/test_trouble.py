@@ -64,7 +64,7 @@ def test_etcd_is_paused_for_a_while(bed):
     pods = bed.grow(bed.set(3, leave="asked"))
     before = [pod.member_id for pod in pods]
     pods[1].etcd.signal(signal.SIGSTOP)
-    wait_until(lambda: pods[1].probe()[0] == 503, "not ready", limit=20)
+    wait_until(lambda: pods[1].probe()[0] == 503, "not ready")
     assert pods[1].probe("/livez")[0] == 200
     pods[1].etcd.signal(signal.SIGCONT)
     bed.check(pods)
