@@ -4,6 +4,7 @@ import time
 
 from bed import call
 from bed.process import wait_until, words_of
+from bed.waits import assert_eventually
 
 
 def move(pod, bed, number):
@@ -28,7 +29,7 @@ def test_a_lone_member_moves_and_then_grows(bed):
     pods[0].stop()
     move(pods[0], bed, 100)
     pods[0].start_and_wait()
-    wait_until(lambda: listed(bed, pods[0]) == [pods[0].peer], "the list shows where it is")
+    assert_eventually(lambda: listed(bed, pods[0]) == [pods[0].peer], "the list shows where it is")
     for pod in pods[1:]:
         pod.start_and_wait()
     bed.check(pods)
@@ -57,7 +58,7 @@ def test_all_move_at_once(bed):
         pod.stop()
         move(pod, bed, 100 + number)
         pod.start_and_wait()
-        wait_until(lambda: pod.peer in listed(bed, pod), f"{pod.name}'s entry is right")
+        assert_eventually(lambda: pod.peer in listed(bed, pod), f"{pod.name}'s entry is right")
     bed.check(pods)
 
 
@@ -100,5 +101,5 @@ def test_two_volumes_changed_places(bed):
     for pod in pods:
         pod.wait_ready()
     assert [pod.member_id for pod in pods] == [ids[0], ids[2], ids[1]]
-    wait_until(lambda: listed(bed, pods[0]) == sorted(pod.peer for pod in pods), "the list has each where it is")
+    assert_eventually(lambda: listed(bed, pods[0]) == sorted(pod.peer for pod in pods), "the list has each where it is")
     bed.check(pods)

@@ -14,6 +14,7 @@ from bed.bed import unless_refused
 from bed.kube_api import is_open
 from bed.process import wait_until
 from bed.stateful_set import environment_of
+from bed.waits import assert_eventually
 from test_drain import DRAINING, accepts_membership_changes, drains, names
 from test_leave_by_api import api, cluster  # noqa: F401 (api is a fixture)
 
@@ -63,11 +64,11 @@ def refused_scale_down(api, pods, replicas):  # noqa: F811
 
 
 def wait_members(bed, pods):
-    wait_until(lambda: unless_refused(lambda: names(bed, pods[-1])) == [f"etcd-{i}" for i in range(len(pods))], "a quorum lists the remaining members", 20)
+    assert_eventually(lambda: names(bed, pods[-1]) == [f"etcd-{i}" for i in range(len(pods))], "a quorum lists the remaining members")
 
 
 def assert_accepts_writes(pod):
-    wait_until(lambda: unless_refused(lambda: call(pod.client, "/v3/kv/put", {"key": "YQ=="})), f"{pod.name} accepts a write", 10)
+    assert_eventually(lambda: call(pod.client, "/v3/kv/put", {"key": "YQ=="}), f"{pod.name} accepts a write")
 
 
 @contextlib.contextmanager

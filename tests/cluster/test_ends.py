@@ -10,6 +10,7 @@ from bed import Writer
 from bed.bed import LAUNCHER, USHER
 from bed.process import wait_until
 from bed.restore import log_of
+from bed.waits import assert_eventually
 
 ENDLESS = "600s"  # as --leave-timeout: an agent that waits for its deadline outlasts every wait of the test
 
@@ -55,7 +56,7 @@ def test_kill_9_is_no_leave(bed):
     writer = Writer(lambda: [pod.client for pod in pods[:2]])
     writer.start()
     pods[2].kill()
-    wait_until(lambda: len(writer.acknowledged) > 50, "the others go on")
+    assert_eventually(lambda: len(writer.acknowledged) > 50, "the others go on")
     assert members(bed, pods[0]) == before
     pods[2].start_and_wait()
     bed.check(pods, writer)
@@ -181,7 +182,7 @@ def test_an_end_that_is_no_leave(bed, policy):
     subprocess.run([LAUNCHER, "leave"], env=leader.env(), capture_output=True, timeout=60, check=True)
     leader.stop(hook=False)
     rest = [pod for pod in pods if pod is not leader]
-    wait_until(lambda: all(pod.probe()[0] == 200 for pod in rest), "the others go on")
+    assert_eventually(lambda: all(pod.probe()[0] == 200 for pod in rest), "the others go on")
     leader.start_and_wait()
     bed.check(pods)
     assert members(bed, pods[0]) == before

@@ -12,6 +12,7 @@ from bed.client import call, read_keys
 from bed.machines import Walk, machines_of
 from bed.network import is_possible
 from bed.process import wait_until
+from bed.waits import assert_writes_continue
 from test_versions import needs
 
 GUIDE, INSTALL = "docs/from-kubeadm.md", "docs/without-kubernetes.md"
@@ -133,8 +134,7 @@ def names(machine):
 
 def check(members, writer):
     """Exactly these are members, and vote; nothing that was acknowledged is lost."""
-    so_far = len(writer.acknowledged)
-    wait_until(lambda: len(writer.acknowledged) > so_far, "the client still writes")
+    assert_writes_continue(writer, 3)
     writer.stop()
     assert names(members[0]) == sorted(machine.name for machine in members)
     lost = set(writer.acknowledged) - read_keys(members[-1].client)

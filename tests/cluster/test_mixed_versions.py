@@ -11,6 +11,7 @@ from bed import client as plain
 from bed.bed import unless_refused
 from bed.far_port import FarPort
 from bed.process import wait_until
+from bed.waits import assert_eventually, assert_writes_continue
 from test_learner import fill
 from test_tls_and_auth import enable_auth, login, secret  # noqa: F401 (secret is a fixture)
 from test_versions import needs
@@ -81,8 +82,7 @@ def old_cluster(bed, version, **how):
 
 def check_unhurt(bed, pods, writer):
     """The same members run and write on: what they met made none of them panic."""
-    so_far = len(writer.acknowledged)
-    wait_until(lambda: len(writer.acknowledged) > so_far + 20, "the client writes on")
+    assert_writes_continue(writer, 20)
     assert all(pod.etcd.is_running for pod in pods)
     bed.check(pods, writer)
 
@@ -131,7 +131,7 @@ def test_the_launcher_is_the_last_gate(bed):
     joiner.start()
     wait_until(lambda: "version-too-new" in joiner.sidecar.log.read_text(), lambda: f"it is refused: {joiner.sidecar.tail()}")
     assert "USHER_ETCD_VERSION" in (joiner.folder / "init.log").read_text()
-    wait_until(lambda: len(bed.members(pods[0])) == 3, "its entry is gone")
+    assert_eventually(lambda: len(bed.members(pods[0])) == 3, "its entry is gone")
     assert joiner.launch()["state"] == "refused"
     check_unhurt(bed, pods, writer)
 

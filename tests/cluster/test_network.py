@@ -8,6 +8,7 @@ from bed import Writer, call
 from bed.bed import USHER
 from bed.network import is_possible
 from bed.process import wait_until
+from bed.waits import assert_writes_continue
 
 pytestmark = pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")
 
@@ -34,8 +35,7 @@ def test_the_leader_is_cut_off(bed, network):
     network.cut(lost)
     wait_until(lambda: inside(lost, "/readyz") == "503", "it is not ready")
     assert inside(lost, "/livez") == "200" and inside(lost, "/etcd/livez") == "200"
-    so_far = len(writer.acknowledged)
-    wait_until(lambda: len(writer.acknowledged) > so_far + 50, "the others go on")
+    assert_writes_continue(writer, 50)
     assert all(pod.probe()[0] == 200 for pod in rest)
     network.mend(lost)
     bed.check(pods, writer)
@@ -96,8 +96,7 @@ def test_two_members_lose_sight_of_each_other(bed, network):
     writer.start()
     network.swallow(other, leader)
     network.swallow(leader, other)
-    so_far = len(writer.acknowledged)
-    wait_until(lambda: len(writer.acknowledged) > so_far + 200, "the client writes on")
+    assert_writes_continue(writer, 200)
     network.let_through(other, leader)
     network.let_through(leader, other)
     bed.check(pods, writer)
@@ -163,8 +162,7 @@ def test_the_leader_is_paused_under_writes(bed):
     writer.start()
     wait_until(lambda: len(writer.acknowledged) > 20, "the client writes")
     paused.etcd.signal(signal.SIGSTOP)
-    so_far = len(writer.acknowledged)
-    wait_until(lambda: len(writer.acknowledged) > so_far + 50, "the client writes on")
+    assert_writes_continue(writer, 50)
     wait_until(lambda: paused.probe()[0] == 503, "not ready")
     assert paused.probe("/livez")[0] == 200
     assert leader_of(rest) is not paused

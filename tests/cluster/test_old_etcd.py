@@ -3,6 +3,7 @@ import pytest
 from bed import Writer, call
 from bed.client import read_keys
 from bed.process import wait_until
+from bed.waits import assert_writes_continue
 from test_orders import leader_of, order
 from test_retire import Machine, is_up, join, names, retire
 
@@ -100,8 +101,7 @@ def test_from_3_2(bed, machines):
     for machine in machines:
         machine.etcd.stop()
         start_again(machine, "3.3")
-        so_far = len(writer.acknowledged)
-        wait_until(lambda count=so_far: len(writer.acknowledged) > count + 10, "the client writes on")
+        assert_writes_continue(writer, 10)
     bed.grow(pods)
     for pod in reversed(pods):
         told = order(pod, "leave")

@@ -3,7 +3,7 @@ own removal, and ends; then the next one does."""
 import pytest
 from bed import Writer
 from bed.names import Names
-from bed.process import wait_until
+from bed.waits import assert_eventually
 from test_before_add import finish, waits_for
 from test_names import appear, full_name, grow, named_set
 
@@ -17,7 +17,7 @@ def names(bed):
 
 def all_run(pods, writer):
     """The joiner is in nobody's list, or not any more, and nobody ended."""
-    wait_until(lambda: len(pods[0].bed.members(pods[0])) == len(pods), "the list is theirs alone")
+    assert_eventually(lambda: len(pods[0].bed.members(pods[0])) == len(pods), "the list is theirs alone")
     assert all(pod.etcd.is_running for pod in pods)
     assert writer.is_alive()
 

@@ -6,6 +6,7 @@ import pytest
 from bed.bed import unless_refused
 from bed.process import wait_until
 from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, is_archived, nothing_changes, put, put_on_disk, save_snapshot  # noqa: F401
+from bed.waits import assert_eventually
 
 
 def deploy_two_sites(bed, deploy, west_size, east_size):
@@ -21,7 +22,7 @@ def test_after_a_migration(bed, deploy):
     pod, = bed.set(1, join=[source], bootstrap="never")
     west = deploy([pod]).start()
     source.stop()
-    wait_until(lambda: unless_refused(lambda: len(bed.members(pod)) == 1), "the source has left")
+    assert_eventually(lambda: len(bed.members(pod)) == 1, "the source has left")
     put(pod, "kept")
     snapshot = save_snapshot(west, "snapshot.db")
     put(pod, "later")

@@ -4,11 +4,12 @@ import gzip
 import json
 import shutil
 import subprocess
+import time
 
 import pytest
 from bed import client
 from bed.bed import USHER
-from bed.process import wait_until
+from bed.process import WaitExpired, wait_until
 from bed.restore import COMPLETE, Cluster, deploy_fixture, log_of, nothing_changes, put, put_on_disk, save_snapshot  # noqa: F401
 from history_workload import Workload, assert_keys, state_at
 from s3_server import KEY
@@ -62,7 +63,10 @@ def restore(west, *flags, source=None, stdin=b""):
         done = west.exec(west.pods[0], "restore", "--output=json", *words, stdin=stdin)
         return done.returncode, json.loads(done.stdout.splitlines()[-1])
     code, result = run(source or west.location, "--yes", *flags)
+    deadline = time.monotonic() + 300
     while result["step"] == "wait":
+        if time.monotonic() >= deadline:
+            raise WaitExpired(f"the restore has not ended: {result}")
         code, result = run()
     client.HEADERS_OF.clear()
     return code, result["reason"]

@@ -12,7 +12,7 @@ import pytest
 from bed import Writer
 from bed.bed import built_tool
 from bed.kube_api import KubeApi
-from bed.process import wait_until
+from bed.waits import assert_eventually
 from test_tls_and_auth import Authority, tls_set
 
 pytestmark = [pytest.mark.slow, pytest.mark.one_version]
@@ -68,7 +68,7 @@ def run_round(bed, api, pods, authority):
     authority.client("/O=usher/CN=usher")
     api.replicas = 3
     api.end(pods[3])
-    wait_until(lambda: len(bed.members(pods[0])) == 3, "the fourth member has left")
+    assert_eventually(lambda: len(bed.members(pods[0])) == 3, "the fourth member has left")
     pods[3].lose_volume()
     time.sleep(1)  # some samples of each round show idle sidecars
 

@@ -16,7 +16,7 @@ import time
 import pytest
 from bed.bed import USHER
 from bed.network import is_possible
-from bed.process import wait_until
+from bed.process import WaitExpired, wait_until
 
 LIMIT = 60
 
@@ -37,7 +37,8 @@ class Screen:
         """Up to its end, or until it has shown these words."""
         end = time.monotonic() + LIMIT
         while until is None or until not in self.text:
-            assert time.monotonic() < end, self.text
+            if time.monotonic() >= end:
+                raise WaitExpired(self.text)
             if not select.select([self.main], [], [], 0.1)[0]:
                 continue
             try:

@@ -9,6 +9,7 @@ from bed import Writer, call
 from bed import client as plain
 from bed.bed import USHER
 from bed.process import wait_until
+from bed.waits import assert_eventually
 
 
 class Authority:
@@ -186,7 +187,7 @@ def test_users_and_passwords(bed, secret):
     leaving = next(pod for pod in pods if pod.member_id == leader)
     leaving.stop()
     rest = [pod for pod in pods if pod is not leaving]
-    wait_until(lambda: all(pod.probe()[0] == 200 for pod in rest), "the rest is ready")
+    assert_eventually(lambda: all(pod.probe()[0] == 200 for pod in rest), "the rest is ready")
     check_with_auth(bed, rest)
     assert "left" in (leaving.folder / "sidecar.log").read_text()
 

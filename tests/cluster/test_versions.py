@@ -2,6 +2,7 @@
 import pytest
 from bed import VERSIONS, Writer
 from bed.process import wait_until
+from bed.waits import assert_writes_continue
 
 
 def needs(*versions):
@@ -17,8 +18,7 @@ def upgrade(bed, pods, version, writer):
         pod.stop()
         pod.version = version
         pod.start_and_wait()
-        so_far = len(writer.acknowledged)
-        wait_until(lambda: len(writer.acknowledged) > so_far + 10, "the client writes on")
+        assert_writes_continue(writer, 10)
     assert [pod.member_id for pod in pods] == before
     wait_until(lambda: {pod.status()["version"].rsplit(".", 1)[0] for pod in pods} == {version}, "all run the newer program")
 
