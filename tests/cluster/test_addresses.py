@@ -96,7 +96,7 @@ def test_two_volumes_changed_places(bed):
         pod.permit(f"start={member:x}")
         pod.start()
         pod.wait_serving()
-        if int(pod.status()["leader"]) == member:
+        if int(pod.status().get("leader", 0)) == member:
             call(pod.client, "/v3/maintenance/transfer-leadership", {"targetID": str(ids[0])})
     for pod in pods:
         pod.wait_ready()

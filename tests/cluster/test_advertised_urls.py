@@ -2,7 +2,7 @@
 import pytest
 from bed import call
 from bed.process import wait_until
-from test_orders import leader_of
+from bed.waits import leader_of
 from test_retire import Machine, is_up
 
 

@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 from bed import Writer, call
+from bed.bed import unless_refused
 from bed.network import is_possible
 from bed.process import wait_until
 
@@ -151,4 +152,4 @@ def test_a_founder_that_is_installed_anew_behind_a_cut_network(bed, network):
     assert waited.returncode == 4 and "silent-endpoints" in waited.stderr, waited.stderr
     network.let_through(third, *pods)
     third.start_and_wait()
-    wait_until(lambda: len(bed.members(pods[0])) == 3, "it joined", every=0.5)
+    wait_until(lambda: unless_refused(lambda: len(bed.members(pods[0])) == 3), "it joined", every=0.5)

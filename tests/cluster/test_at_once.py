@@ -5,6 +5,7 @@ import pytest
 from bed import call
 from bed.bed import LAUNCHER
 from bed.process import wait_until
+from bed.waits import leader_of
 
 
 def was_founder(pod):
@@ -66,7 +67,7 @@ def test_a_joiner_and_a_leaver_at_once(bed):
     """One comes while the leader goes: the list in its plan is out of date before its etcd has read it, and is kept true."""
     pods = bed.set(4)
     bed.grow(pods[:3])
-    leader = next(pod for pod in pods[:3] if pod.member_id == int(pods[0].status()["leader"]))
+    leader = leader_of(pods[:3])
     pods[3].begin()
     leader.stop()
     wait_until(pods[3].go_on, "init ends", limit=120)

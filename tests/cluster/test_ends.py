@@ -10,7 +10,7 @@ from bed import Writer
 from bed.bed import LAUNCHER, USHER
 from bed.process import wait_until
 from bed.restore import log_of
-from bed.waits import assert_eventually
+from bed.waits import assert_eventually, leader_of
 
 ENDLESS = "600s"  # as --leave-timeout: an agent that waits for its deadline outlasts every wait of the test
 
@@ -147,7 +147,7 @@ def test_the_leader_leaves_and_nobody_notices(bed):
     writer = Writer(lambda: [pod.client for pod in alive])
     writer.start()
     for _ in range(2):
-        leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
+        leader = leader_of(pods)
         alive.remove(leader)
         transfers = leader.sidecar.log.read_text().count("move-leader")
         ordered = subprocess.run([USHER, "leave", f"--plan-dir={leader.plan}"], capture_output=True, text=True, timeout=60)
@@ -178,7 +178,7 @@ def test_an_end_that_is_no_leave(bed, policy):
     """--leave=never and asked: hook and SIGTERM, the leader's too, and nobody leaves; the hook does not keep the kubelet waiting."""
     pods = bed.grow(bed.set(3, leave=policy, leave_timeout=ENDLESS))
     before = members(bed, pods[0])
-    leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
+    leader = leader_of(pods)
     subprocess.run([LAUNCHER, "leave"], env=leader.env(), capture_output=True, timeout=60, check=True)
     leader.stop(hook=False)
     rest = [pod for pod in pods if pod is not leader]
@@ -218,7 +218,7 @@ def test_a_learner_leaves(bed):
 def test_the_leader_that_is_preferred(bed):
     """--leader-preference: the leader that leaves hands over to that one, although others come before it in the list."""
     pods = bed.grow(bed.set(4, leave="asked"))
-    leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
+    leader = leader_of(pods)
     heir = [pod for pod in pods if pod is not leader][-1]
     leader.sidecar.kill()
     leader.start_sidecar(f"--leader-preference={heir.name}")

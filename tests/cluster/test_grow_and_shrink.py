@@ -2,6 +2,7 @@
 import pytest
 from bed import Writer
 from bed.process import wait_until
+from bed.waits import leader_of
 
 
 @pytest.mark.every_version
@@ -49,8 +50,7 @@ def test_one_three_one_under_writes(bed):
 def test_the_leader_leaves(bed):
     """The leader hands over before it goes."""
     pods = bed.grow(bed.set(3))
-    leader = int(pods[0].status()["leader"])
-    leaving = next(pod for pod in pods if pod.member_id == leader)
+    leaving = leader_of(pods)
     leaving.stop()
     rest = [pod for pod in pods if pod is not leaving]
     bed.check(rest)

@@ -6,12 +6,13 @@ import pytest
 from bed import Writer
 from bed.network import is_possible
 from bed.process import wait_until
+from bed.waits import assert_eventually, leader_of
 
 AFTER = 60  # the least that is allowed
 
 
 def members(pods):
-    return len(pods[0].bed.members(pods[0]))
+    return len(assert_eventually(lambda: pods[0].bed.members(pods[0]), "a quorum lists the members"))
 
 
 def with_janitor(pods):
@@ -25,10 +26,6 @@ def said(pods, text):
     return [line for pod in pods for line in (pod.folder / "sidecar.log").read_text().splitlines() if text in line]
 
 
-def leader_of(pods):
-    return next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
-
-
 @pytest.mark.slow
 def test_the_janitor(bed):
     """Four voters in two sets. The other set's dies; then one of ours, which stays: three voters shall stay. The dead come back."""
@@ -38,13 +35,14 @@ def test_the_janitor(bed):
     writer = Writer(lambda: [pod.client for pod in west])
     writer.start()
     gone = east[0].member_id
-    east[0].kill()
     died_at = time.monotonic()
+    east[0].kill()
     wait_until(lambda: members(west) == 3, "the janitor took the dead one out", AFTER * 2)
     assert time.monotonic() - died_at > AFTER
     removed = [line for line in said(west, "was removed: ") if "janitor-remove" in line]
     assert len(removed) == 1 and f"{gone:x}" in removed[0]
-    follower = next(pod for pod in west[1:] if pod.member_id != int(west[0].status()["leader"]))
+    leader = leader_of(west)
+    follower = next(pod for pod in west[1:] if pod is not leader)
     follower.kill()
     time.sleep(AFTER + 15)
     assert members(west) == 3  # --min-voters

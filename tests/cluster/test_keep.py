@@ -10,7 +10,8 @@ from bed import Writer, call
 from bed.bed import USHER, etcd_binary
 from bed.client import encode, read_keys
 from bed.process import Process, wait_until
-from test_orders import leader_of, order
+from bed.waits import leader_of
+from test_orders import order
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (a fixture)
 
 

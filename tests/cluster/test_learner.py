@@ -11,6 +11,7 @@ from bed import Writer, call
 from bed.client import encode
 from bed.network import is_possible
 from bed.process import wait_until, words_of
+from bed.waits import assert_eventually
 
 STALLED_AFTER = 30  # PROMOTE_STALLED_AFTER_MS
 needs_network = pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")
@@ -37,7 +38,7 @@ def said(pod, word, kind="sidecar"):
 
 
 def learners(bed, pod):
-    return [int(member["ID"]) for member in bed.members(pod) if member.get("isLearner")]
+    return [int(member["ID"]) for member in assert_eventually(lambda: bed.members(pod), "a quorum lists the members") if member.get("isLearner")]
 
 
 def join_without_sidecar(pod):

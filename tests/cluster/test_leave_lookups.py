@@ -2,7 +2,7 @@
 import subprocess
 
 import pytest
-from test_orders import leader_of
+from bed.waits import leader_of
 
 
 @pytest.mark.one_version

@@ -11,7 +11,7 @@ from bed import client as plain
 from bed.bed import unless_refused
 from bed.far_port import FarPort
 from bed.process import wait_until
-from bed.waits import assert_eventually, assert_writes_continue
+from bed.waits import assert_eventually, assert_writes_continue, leader_of
 from test_learner import fill
 from test_tls_and_auth import enable_auth, login, secret  # noqa: F401 (secret is a fixture)
 from test_versions import needs
@@ -202,10 +202,10 @@ def test_who_was_heard_a_moment_ago_counts(bed):
 
 def lead(pods, to):
     """That pod leads, and etcd has seen all connected for long enough to take a learner."""
-    leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
+    leader = leader_of(pods)
     if leader is not to:
         call(leader.client, "/v3/maintenance/transfer-leadership", {"targetID": str(to.member_id)})
-    wait_until(lambda: all(int(pod.status()["leader"]) == to.member_id for pod in pods), f"{to.name} leads")
+    wait_until(lambda: all(int(pod.status().get("leader", 0)) == to.member_id for pod in pods), f"{to.name} leads")
 
 
 @pytest.mark.parametrize("joiner", ["lost", "added"])

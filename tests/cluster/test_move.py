@@ -12,6 +12,7 @@ from bed.bed import USHER
 from bed.kube_api import is_open
 from bed.network import is_possible
 from bed.process import wait_until
+from bed.waits import leader_of
 from test_tls_and_auth import secret  # noqa: F401
 
 
@@ -26,7 +27,7 @@ def test_move_under_writes(bed):
     for pod in east:
         pod.start_and_wait()
         alive.append(pod)
-    leader = next(pod for pod in alive if pod.member_id == int(alive[0].status()["leader"]))
+    leader = leader_of(alive)
     if leader in west:
         wait_until(lambda: call(leader.client, "/v3/maintenance/transfer-leadership", {"targetID": str(east[0].member_id)}) is not None, "moved")
     for pod in reversed(west):
@@ -105,7 +106,7 @@ def test_who_is_not_reached_from_one_pod_is_not_dead(bed, network):
         pods = ",".join(f"{pod.name}/{pod.ip}" for pod in ready)
         return next_step(east[0], f"source={side}", f"ready={pods}", "target=3:3:agent", "clients-moved").split()
 
-    leader = next(pod for pod in west + east if pod.member_id == int(west[0].status()["leader"]))
+    leader = leader_of(west + east)
     if leader is not east[1]:
         call(leader.client, "/v3/maintenance/transfer-leadership", {"targetID": str(east[1].member_id)})
     assert step("3:3:plain")[:2] == ["scale-source", "2"]

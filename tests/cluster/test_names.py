@@ -7,6 +7,7 @@ from bed import Writer, call
 from bed.bed import USHER, unless_refused
 from bed.names import Names
 from bed.process import wait_until
+from bed.waits import leader_of
 from test_tls_and_auth import Authority, tls_pod
 
 
@@ -67,7 +68,7 @@ def test_names_in_all_urls(bed, names):
     pods = grow(bed, names, named_set(bed, names, 3))
     writer = Writer(lambda: [pod.client for pod in pods])
     writer.start()
-    leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
+    leader = leader_of(pods)
     pods.remove(leader)
     leader.stop()
     bed.check(pods, writer)
@@ -171,6 +172,7 @@ def test_names_vanish_under_a_running_cluster(bed, names):
     lowest = 200
     while time.monotonic() - began < 6:  # longer than what a readiness lasts, and than a look
         lowest = max([lowest] + [pod.probe()[0] for pod in pods])
+        time.sleep(0.05)
     names.hosts.update(known)
     names.silent.clear()
     bed.check(pods)

@@ -8,13 +8,9 @@ from bed import Writer, call
 from bed.bed import USHER
 from bed.network import is_possible
 from bed.process import wait_until
-from bed.waits import assert_writes_continue
+from bed.waits import assert_writes_continue, leader_of
 
 pytestmark = pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")
-
-
-def leader_of(pods):
-    return next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
 
 
 def inside(pod, path):

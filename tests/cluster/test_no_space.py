@@ -6,7 +6,8 @@ import pytest
 from bed.bed import unless_refused
 from bed.client import Writer, call, encode, read_keys
 from bed.process import wait_until
-from test_orders import leader_of, order
+from bed.waits import leader_of
+from test_orders import order
 
 MB = 1_000_000
 QUOTA = 25 * MB

@@ -3,8 +3,8 @@ import pytest
 from bed import Writer, call
 from bed.client import read_keys
 from bed.process import wait_until
-from bed.waits import assert_writes_continue
-from test_orders import leader_of, order
+from bed.waits import assert_writes_continue, leader_of
+from test_orders import order
 from test_retire import Machine, is_up, join, names, retire
 
 

@@ -4,6 +4,7 @@ import subprocess
 
 from bed.bed import USHER
 from bed.process import wait_until
+from bed.waits import leader_of
 
 
 def order(pod, *words, endpoints=None):
@@ -12,10 +13,6 @@ def order(pod, *words, endpoints=None):
     if endpoints is None:
         env |= {"USHER_CLIENT_URL": f"http://{pod.client}", **pod.env()}
     return subprocess.run([USHER, *words], env=env, capture_output=True, text=True, timeout=90)
-
-
-def leader_of(pods):
-    return next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
 
 
 def test_handover(bed):

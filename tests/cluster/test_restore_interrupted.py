@@ -269,7 +269,7 @@ def test_an_empty_volume_joins_a_restored_cluster_only_with_the_record(bed, depl
     wait_until(lambda: len(log_of(pods[2], "record-not-readable")) > 1, "the pod waits for more than 10 s")
     assert len(bed.members(pods[0])) == 2
     west.api.mood = lambda path: (403, {}) if "configmaps" in path else None
-    wait_until(lambda: len(bed.members(pods[0])) == 3, "without access to the record it joins")
+    wait_until(lambda: unless_refused(lambda: len(bed.members(pods[0])) == 3), "without access to the record it joins")
 
 
 @pytest.mark.slow

@@ -4,10 +4,11 @@ import subprocess
 
 import pytest
 from bed import Writer, call
-from bed.bed import USHER
+from bed.bed import USHER, unless_refused
 from bed.process import Process, wait_until
 from bed.reasons import message_of
-from test_orders import leader_of, order
+from bed.waits import leader_of
+from test_orders import order
 
 
 GATEWAYS = {"3.2": "/v3alpha", "3.3": "/v3beta"}  # 3.3 knows the one of 3.2 as well
@@ -96,7 +97,7 @@ def test_dead_and_interrupted(bed, machines):
     words = [USHER, "retire", *ids, f"--endpoints=http://{pods[0].client}"]
     with subprocess.Popen(words, env={}, stdout=subprocess.PIPE, text=True) as first:
         line = next(line for line in first.stdout if "removing" in line)
-        wait_until(lambda: len(bed.members(pods[0])) < 6, "one is out")
+        wait_until(lambda: unless_refused(lambda: len(bed.members(pods[0])) < 6), "one is out")
         first.kill()
     assert "vm-1" in line and "which does not respond" in line, line
     told = order(pods[0], "retire", *ids, endpoints=f"http://{pods[0].client}")

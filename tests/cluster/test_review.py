@@ -5,7 +5,7 @@ import subprocess
 import time
 
 from bed import call
-from bed.bed import LAUNCHER, USHER
+from bed.bed import LAUNCHER, USHER, unless_refused
 from bed.process import wait_until
 
 
@@ -219,7 +219,7 @@ def test_orphaned_learner_is_promoted(bed):
     pods[1].new_life()
     assert pods[1].init().returncode == 0
     pods[1].start_etcd()
-    wait_until(lambda: len(bed.members(pods[0])) == 2 and not learners(bed, pods[0]), "the orphan is a voter")
+    wait_until(lambda: unless_refused(lambda: len(bed.members(pods[0])) == 2 and not learners(bed, pods[0])), "the orphan is a voter")
     pods[1].start_sidecar()
     bed.check(pods)
 

@@ -10,7 +10,8 @@ from bed.bed import USHER, unless_refused
 from bed.client import Writer, call, encode
 from bed.process import Process, wait_until
 from bed.reasons import message_of
-from test_orders import leader_of, order
+from bed.waits import leader_of
+from test_orders import order
 from test_tls_and_auth import enable_auth, secret  # noqa: F401 (a fixture)
 
 MB = 1_000_000

@@ -8,6 +8,7 @@ import time
 import pytest
 from bed.client import call, encode
 from bed.process import wait_until
+from bed.waits import leader_of
 from s3_server import S3Server, WRITER
 
 EVERY = 4
@@ -23,8 +24,8 @@ def told(pod):
 
 
 def whose_turn(pods):
-    leader = int(pods[0].status()["leader"])
-    return min((pod for pod in pods if pod.member_id != leader), key=lambda pod: pod.member_id)
+    leader = leader_of(pods)
+    return min((pod for pod in pods if pod is not leader), key=lambda pod: pod.member_id)
 
 
 def test_by_schedule(bed):

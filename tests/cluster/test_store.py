@@ -282,8 +282,9 @@ def test_what_s3_says(bed, s3, tool):
     s3.room = None
     for size in SINGLE, PARTS:
         assert tool("write", "s3://backups/x", size, "drop") == "it was dropped"
-        time.sleep(0.1)
-        assert s3.objects == {"backups": {}} and not s3.uploads
+        wait_until(lambda: not s3.uploads, "the upload is aborted")
+        time.sleep(0.1)  # a truncated object would be stored after the client has exited
+        assert s3.objects == {"backups": {}}
     s3.cut_after = 500_000
     for size in SINGLE, PARTS:
         fails(" was lost. Seen: after", size=size)

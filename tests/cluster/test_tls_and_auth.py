@@ -9,7 +9,7 @@ from bed import Writer, call
 from bed import client as plain
 from bed.bed import USHER
 from bed.process import wait_until
-from bed.waits import assert_eventually
+from bed.waits import assert_eventually, leader_of
 
 
 class Authority:
@@ -183,8 +183,7 @@ def test_users_and_passwords(bed, secret):
         pod.start_etcd()
         pod.wait_ready()
     login(pods[0])
-    leader = int(pods[0].status()["leader"])
-    leaving = next(pod for pod in pods if pod.member_id == leader)
+    leaving = leader_of(pods)
     leaving.stop()
     rest = [pod for pod in pods if pod is not leaving]
     assert_eventually(lambda: all(pod.probe()[0] == 200 for pod in rest), "the rest is ready")

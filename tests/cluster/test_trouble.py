@@ -7,6 +7,7 @@ import pytest
 from bed import Writer, call
 from bed.bed import USHER
 from bed.process import wait_until
+from bed.waits import leader_of
 
 
 def order_to_leave(pod, *flags):
@@ -42,7 +43,7 @@ def test_leave_without_quorum_ends_with_stay(bed):
 def test_two_voters_to_one(bed):
     """With two voters the removal comes before the stop: there is no second chance."""
     pods = bed.grow(bed.set(2))
-    leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
+    leader = leader_of(pods)
     leader.stop()
     bed.check([pod for pod in pods if pod is not leader])
 
@@ -88,7 +89,7 @@ def test_kill_of_the_leader_under_writes(bed):
     pods = bed.grow(bed.set(3, leave="asked"))
     writer = Writer(lambda: [pod.client for pod in pods])
     writer.start()
-    leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
+    leader = leader_of(pods)
     leader.kill()
     wait_until(lambda: len(writer.acknowledged) > 20, "the client writes")
     leader.start_and_wait()

@@ -17,6 +17,7 @@ from bed import call
 from bed import client as plain
 from bed.bed import USHER, unless_refused
 from bed.process import wait_until
+from bed.waits import leader_of
 from test_import_v2 import Old
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401
 
@@ -396,7 +397,7 @@ def test_concurrent_writers_and_the_loss_of_the_leader(bed, secret):  # noqa: F8
     authority = Authority(bed.folder, "ours")
     pods = tls_set(bed, authority, 3, authority.client(), user="root", password_file=secret)
     bed.grow(pods)
-    leader = next(pod for pod in pods if pod.member_id == int(pods[0].status()["leader"]))
+    leader = leader_of(pods)
     etcd = Etcd(bed, next(pod for pod in pods if pod is not leader).client, [*connection_flags(leader), "--user=root", f"--password-file={secret}"])
     good = etcd.put(numbered(20000))
     wanted, rng, attempted, acknowledged = etcd.keys(b"/app/"), random.Random(47), set(), set()
