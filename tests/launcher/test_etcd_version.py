@@ -1,8 +1,8 @@
 """The last gate: an etcd that must not meet the members of the plan is held back, whatever was known before."""
 import subprocess
-import time
 
 import pytest
+from bed.process import wait_until
 from test_launcher import LAUNCHER, bed, run, start, write_plan  # noqa: F401 (bed is a fixture)
 
 
@@ -78,10 +78,7 @@ def test_who_waits_leaves_its_version_for_the_usher(bed):  # noqa: F811
     versioned(bed, "3.5.33")
     process = start(bed, "etcd")
     try:
-        deadline = time.monotonic() + 60
-        while not (bed / "plan/etcd-version").exists():
-            assert process.poll() is None and time.monotonic() < deadline
-            time.sleep(0.02)
+        wait_until(lambda: process.poll() is not None or (bed / "plan/etcd-version").exists(), "the version file")
         assert (bed / "plan/etcd-version").read_text() == "3.5.33"
         write_plan(bed, reason="start-joining", etcd_versions="3.4.23,3.4.23")
         out, err = process.communicate(timeout=30)

@@ -5,10 +5,15 @@ import socket
 import subprocess
 
 import pytest
+from bed.process import wait_until
 from test_launcher import LAUNCHER, bed, write_plan  # noqa: F401 (bed is a fixture)
 from test_trial import make_etcd
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="needs root for a PID namespace")
+
+
+def children_of(pid):
+    return [int(child) for child in subprocess.run(["pgrep", "-P", str(pid)], stdout=subprocess.PIPE, timeout=60).stdout.split()]
 
 
 class Container:
@@ -34,8 +39,11 @@ class Container:
     def let_etcd_exit(self, code):
         self.process.stdin.write(f"{code}\n")
 
+    def wait_for_etcd_to_exit(self):
+        wait_until(lambda: not any(map(children_of, children_of(self.process.pid))), "the launcher reaps etcd")
+
     def stop(self):
-        os.kill(int(subprocess.check_output(["pgrep", "-P", str(self.process.pid)])), signal.SIGTERM)
+        os.kill(children_of(self.process.pid)[0], signal.SIGTERM)
         return self.process.wait(20)
 
 
@@ -51,6 +59,7 @@ def test_it_outlives_an_etcd_that_exits_during_the_hook(container):
     container.start()
     container.run_hook()
     container.let_etcd_exit(0)
+    container.wait_for_etcd_to_exit()
     with pytest.raises(subprocess.TimeoutExpired):
         container.process.wait(1)
     assert container.stop() == 0
@@ -64,8 +73,8 @@ def test_a_kill_during_the_hook_is_a_failure_unless_the_sidecar_sent_it(containe
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sidecar:
             sidecar.sendto(b"\0", f"{container.env['USHER_PLAN_DIR']}/etcd-kill.sock")
     else:
-        launcher = subprocess.check_output(["pgrep", "-P", str(container.process.pid)], text=True).strip()
-        os.kill(int(subprocess.check_output(["pgrep", "-P", launcher])), signal.SIGKILL)
+        launcher, = children_of(container.process.pid)
+        os.kill(children_of(launcher)[0], signal.SIGKILL)
     assert container.stop() == code
 
 
@@ -104,6 +113,7 @@ def test_etcd_is_not_restarted_in_a_terminating_pod(container):
     container.start()
     container.run_hook()
     container.request_restart()
+    container.wait_for_etcd_to_exit()
     with pytest.raises(subprocess.TimeoutExpired):
         container.process.wait(1)
     container.stop()

@@ -1,4 +1,5 @@
 """The launcher, as etcd's container runs it: a plan in a folder, a small `etcd` that prints what it was given."""
+import contextlib
 import os
 import pty
 import signal
@@ -157,7 +158,11 @@ def test_a_terminal_gets_the_sentence_first(bed):
     environment = {"PATH": f"{bed}:/usr/bin:/bin", "USHER_PLAN_DIR": str(bed / "plan")}
     subprocess.run([LAUNCHER, "--", "etcd", "--config-file=/etc/etcd.yml"], env=environment, stderr=theirs, timeout=30, check=False)
     os.close(theirs)
-    lines = os.read(ours, 4096).decode().splitlines()
+    output = b""
+    with contextlib.suppress(OSError):  # a terminal delivers its output in pieces, and then EIO
+        while piece := os.read(ours, 4096):
+            output += piece
+    lines = output.decode().splitlines()
     os.close(ours)
     assert lines[0] == "etcd-usher-exec: refused: with --config-file, etcd ignores all flags and environment variables", lines
     assert lines[1] == "    Seen: /etc/etcd.yml" and lines[2].startswith("    Next: use "), lines

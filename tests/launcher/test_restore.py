@@ -1,10 +1,10 @@
 """A plan that founds from a snapshot: etcd's tool makes the data, the launcher moves it into place. With a small `etcdutl` that does what the test says."""
 import fcntl
-import os
 import signal
-import time
+from pathlib import Path
 
 import pytest
+from bed.process import wait_until
 from test_launcher import bed, run, start, write_plan  # noqa: F401 (bed is a fixture)
 
 TOOL = """#!/bin/sh
@@ -40,6 +40,13 @@ def plan(bed, **changes):  # noqa: F811
 
 def beside(bed):  # noqa: F811
     return sorted(path.name for path in (bed / "data").iterdir())
+
+
+def command_line_of(pid):
+    try:
+        return Path(f"/proc/{pid}/cmdline").read_bytes()
+    except (FileNotFoundError, ProcessLookupError):
+        return b""
 
 
 def test_restores_once(volume):
@@ -150,22 +157,16 @@ def test_an_etcd_that_is_older_than_the_snapshot(volume, version, code):
 @pytest.mark.parametrize("sent", [signal.SIGTERM, signal.SIGKILL])
 def test_ended_in_the_middle(volume, sent):
     """The tool ends with it, the volume is locked until then, and the next start begins anew."""
-    make_tool(volume, f"echo $$ >{volume}/tool; exec sleep 60")
+    make_tool(volume, f"echo $$ >{volume}/tool; exec sleep 600")
     process = start(volume, "etcd")
-    deadline = time.monotonic() + 30
-    while not (volume / "tool").exists() or not (volume / "tool").read_text():
-        assert time.monotonic() < deadline
-        time.sleep(0.01)
+    tool = int(wait_until(lambda: (volume / "tool").exists() and (volume / "tool").read_text(), "the restore tool starts"))
     with open(volume / "data/.usher-restore.db") as snapshot:
         with pytest.raises(BlockingIOError):
             fcntl.flock(snapshot, fcntl.LOCK_SH | fcntl.LOCK_NB)
     process.send_signal(sent)
     process.communicate(timeout=30)
     assert process.returncode == (143 if sent == signal.SIGTERM else -9) and not (volume / "data/member").exists()
-    tool = int((volume / "tool").read_text())
-    while os.path.exists(f"/proc/{tool}") and "sleep" in open(f"/proc/{tool}/cmdline").read():
-        assert time.monotonic() < deadline
-        time.sleep(0.01)
+    wait_until(lambda: b"sleep" not in command_line_of(tool), "the restore tool exits")
     make_tool(volume)
     assert run(volume, "etcd").stdout == "started on restored, existing\n"
 

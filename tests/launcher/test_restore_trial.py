@@ -1,8 +1,8 @@
 """The trial of a restore, with the small `etcd` and `etcdutl` of test_restore.py."""
 import contextlib
-import time
 
 import pytest
+from bed.process import wait_until
 from test_launcher import bed, run, start, write_plan  # noqa: F401 (bed is a fixture)
 from test_restore import beside, make_tool, plan, volume  # noqa: F401 (volume is a fixture)
 
@@ -19,13 +19,6 @@ time.sleep(60)
 """
 
 
-def wait_for(condition):
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
-
-
 @contextlib.contextmanager
 def trial(folder, state, program="etcd", **changes):
     """Yields the launcher and the lines of its report, once that has this state."""
@@ -34,7 +27,7 @@ def trial(folder, state, program="etcd", **changes):
                trial_scheme="http", restore_bump=1000, **changes)
     launcher = start(folder, program)
     try:
-        wait_for(lambda: report.exists() and report.read_text().split("\n")[1] == state)
+        wait_until(lambda: report.exists() and report.read_text().split("\n")[1] == state, f"a trial report with the state {state}")
         yield launcher, report.read_text().split("\n")
     finally:
         launcher.kill()

@@ -2,10 +2,10 @@
 import os
 import signal
 import subprocess
-import time
 
 import pytest
-from test_launcher import LAUNCHER, bed, run, start, write_plan  # noqa: F401 (bed is a fixture)
+from bed.process import wait_until
+from test_launcher import LAUNCHER, bed, run, start, wait_for_line, write_plan  # noqa: F401 (bed is a fixture)
 
 NOTIFY = "import os, socket; name = os.environ['NOTIFY_SOCKET']; socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b'READY=1', chr(0) + name[1:])"
 
@@ -14,7 +14,8 @@ def make_etcd(folder, script):
     """It writes where etcd would, and then does as it is told."""
     program = folder / "etcd"
     program.write_text('#!/bin/sh\n[ "$1" = --version ] && { echo "etcd Version: 3.5.33"; exit; }\n'
-                       f'env >{folder}/env; echo "$@" >{folder}/args\ncase $ETCD_DATA_DIR in {folder}/*) mkdir -p "$ETCD_DATA_DIR/member/wal" && : >"$ETCD_DATA_DIR/member/wal/0.wal" ;; esac\n'
+                       f'[ -s {folder}/args ] || {{ env >{folder}/env; echo "$@" >{folder}/args; }}\n'  # a repeated trial may be killed while it writes
+                       f'case $ETCD_DATA_DIR in {folder}/*) mkdir -p "$ETCD_DATA_DIR/member/wal" && : >"$ETCD_DATA_DIR/member/wal/0.wal" ;; esac\n'
                        f'{script}\n')
     program.chmod(0o755)
 
@@ -25,10 +26,7 @@ def ask(bed, script, *args, state="hold", reason="etcd-is-tried", env=None, **pl
     (bed / "data").mkdir(exist_ok=True)
     write_plan(bed, state=state, reason=reason, data_dir=bed / "data", **plan)
     process = start(bed, "etcd", *args, env=env)
-    deadline = time.monotonic() + 30
-    while not (bed / "plan/etcd-trial").exists():
-        assert time.monotonic() < deadline, "no verdict"
-        time.sleep(0.01)
+    wait_until((bed / "plan/etcd-trial").exists, "the result of the trial", every=0.01)
     verdict, _, words = (bed / "plan/etcd-trial").read_text().partition("\n")
     process.terminate()
     process.communicate(timeout=30)
@@ -99,8 +97,7 @@ def test_a_script_is_not_tried(bed):  # noqa: F811
     (bed / "data").mkdir()
     write_plan(bed, state="hold", reason="etcd-is-tried", data_dir=bed / "data")
     process = start(bed, "run.sh")
-    while not (bed / "plan/etcd-trial").exists():
-        time.sleep(0.01)
+    wait_until((bed / "plan/etcd-trial").exists, "the result of the trial")
     process.terminate()
     process.communicate(timeout=30)
     assert (bed / "plan/etcd-trial").read_text() == "unknown\n" and not (bed / "env").exists()
@@ -111,8 +108,7 @@ def test_told_to_stop_while_it_tries(bed):  # noqa: F811
     (bed / "data").mkdir()
     write_plan(bed, state="hold", reason="etcd-is-tried", data_dir=bed / "data")
     process = start(bed, "etcd")
-    while not (bed / "data/.usher-trial/member/wal/0.wal").exists():
-        time.sleep(0.01)
+    wait_until((bed / "data/.usher-trial/member/wal/0.wal").exists, "the trial starts etcd")
     process.terminate()
     process.communicate(timeout=10)
     assert process.returncode == 128 + signal.SIGTERM and not list((bed / "data").iterdir())
@@ -123,9 +119,11 @@ def test_other_plans_ask_for_nothing(bed):  # noqa: F811
     (bed / "data").mkdir()
     write_plan(bed, state="hold", reason="no-quorum-wait", data_dir=bed / "data")
     process = start(bed, "etcd")
-    time.sleep(0.5)
+    wait_for_line(process, "no-quorum-wait")
+    write_plan(bed, state="hold", reason="next-plan", data_dir=bed / "data")
+    wait_for_line(process, "next-plan")  # the launcher has finished with the first plan
     process.terminate()
-    process.communicate(timeout=10)
+    process.communicate(timeout=30)
     assert not (bed / "plan/etcd-trial").exists() and not (bed / "env").exists()
 
 
@@ -148,9 +146,7 @@ def test_last_words(bed):  # noqa: F811
     for _ in range(2):
         result = run(bed, "etcd")
         assert result.returncode == 7 and '"no room"' in result.stderr and "first" in result.stderr
-    deadline = time.monotonic() + 10
-    while not (bed / "plan/etcd-end").exists() and time.monotonic() < deadline:
-        time.sleep(0.01)
+    wait_until((bed / "plan/etcd-end").exists, "the last log line of etcd")
     assert (bed / "plan/etcd-end").read_text() == '{"level":"fatal","msg":"no room"}'
 
 
@@ -165,5 +161,5 @@ def test_last_words_in_a_container(bed):  # noqa: F811
     assert process.stderr.readline() == "up\n"
     inner = int(subprocess.run(["pgrep", "-P", str(process.pid)], capture_output=True, text=True, check=True).stdout)
     os.kill(inner, signal.SIGTERM)
-    _, said = process.communicate(timeout=20)
+    _, said = process.communicate(timeout=60)
     assert process.returncode == 7 and "told to end" in said and (bed / "plan/etcd-end").read_text() == "panic: told to end"
