@@ -4,13 +4,15 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <poll.h>
+#include <netinet/tcp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+static _Thread_local struct fake_server *current_server; /* of a connection's thread */
 
 static void die_unless(bool is_good, const char *what)
 {
@@ -20,13 +22,15 @@ static void die_unless(bool is_good, const char *what)
     }
 }
 
-static int bound_socket(struct sockaddr_in *address)
+/* With `port` 0, the kernel chooses one. */
+static int bound_socket(in_port_t port, struct sockaddr_in *address)
 {
     socklen_t length = sizeof *address;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
 
-    *address = (struct sockaddr_in){.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    die_unless(fd >= 0 && bind(fd, (struct sockaddr *)address, sizeof *address) == 0, "bind");
+    *address = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = port, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    die_unless(fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0, "socket");
+    die_unless(bind(fd, (struct sockaddr *)address, sizeof *address) == 0, "bind");
     die_unless(getsockname(fd, (struct sockaddr *)address, &length) == 0, "getsockname");
     return fd;
 }
@@ -34,11 +38,16 @@ static int bound_socket(struct sockaddr_in *address)
 static void *run_connection(void *self)
 {
     struct fake_connection *connection = self;
+    int on = 1;
 
+    /* What a handler has sent must be with the client, and not wait for an acknowledgement. */
+    (void)setsockopt(connection->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    current_server = connection->server;
     connection->server->handler(connection->server, connection->fd);
     pthread_mutex_lock(&connection->server->lock);
     close(connection->fd);
     connection->fd = -1;
+    atomic_fetch_add(&connection->server->closed, 1);
     pthread_mutex_unlock(&connection->server->lock);
     return NULL;
 }
@@ -55,9 +64,9 @@ static void *run_acceptor(void *self)
         die_unless(number < FAKE_CONNECTIONS_MAX, "too many connections");
         pthread_mutex_lock(&server->lock);
         server->open[number] = (struct fake_connection){.server = server, .fd = fd};
+        atomic_store(&server->connections, number + 1); /* before the client can get a response */
         die_unless(pthread_create(&server->open[number].thread, NULL, run_connection, &server->open[number]) == 0,
                    "pthread_create");
-        atomic_store(&server->connections, number + 1);
         pthread_mutex_unlock(&server->lock);
     }
 }
@@ -72,7 +81,9 @@ void fake_server_start(struct fake_server *server, fake_handler handler, void *s
     server->self = self;
     pthread_mutex_init(&server->lock, NULL);
     pthread_mutex_init(&server->listener_lock, NULL);
-    server->listener = bound_socket(&address);
+    server->reservation =
+        bound_socket(0, &address); /* keeps other processes off the port once the listener is closed */
+    server->listener = bound_socket(address.sin_port, &address);
     die_unless(listen(server->listener, 64) == 0, "listen");
     snprintf(server->url, sizeof server->url, "http://127.0.0.1:%d", ntohs(address.sin_port));
     die_unless(pthread_create(&server->acceptor, NULL, run_acceptor, server) == 0, "pthread_create");
@@ -104,6 +115,7 @@ void fake_server_stop(struct fake_server *server)
     pthread_mutex_unlock(&server->lock);
     for (int i = 0; i < count; i++)
         pthread_join(server->open[i].thread, NULL);
+    close(server->reservation);
     pthread_mutex_destroy(&server->lock);
     pthread_mutex_destroy(&server->listener_lock);
 }
@@ -154,9 +166,12 @@ bool fake_send(int connection, const char *text)
 bool fake_reply(int connection, int status, const char *body)
 {
     char head[128];
+    bool is_sent;
 
     snprintf(head, sizeof head, "HTTP/1.1 %d x\r\nContent-Length: %zu\r\n\r\n", status, strlen(body));
-    return fake_send(connection, head) && fake_send(connection, body);
+    is_sent = fake_send(connection, head) && fake_send(connection, body);
+    atomic_fetch_add(&current_server->replies, 1);
+    return is_sent;
 }
 
 void fake_reset(int connection)
@@ -166,19 +181,36 @@ void fake_reset(int connection)
     die_unless(setsockopt(connection, SOL_SOCKET, SO_LINGER, &linger, sizeof linger) == 0, "SO_LINGER");
 }
 
-bool fake_sleep(struct fake_server *server, int milliseconds)
+bool fake_wait_for(struct fake_server *server, const atomic_int *counter, int count)
 {
-    enum { STEP_MS = 50 }; /* on a busy machine, each wake-up is late */
-
-    for (; milliseconds > 0 && !atomic_load(&server->is_stopping); milliseconds -= STEP_MS)
-        poll(NULL, 0, milliseconds < STEP_MS ? milliseconds : STEP_MS);
+    while (atomic_load(counter) < count && !atomic_load(&server->is_stopping))
+        usleep(1000);
     return !atomic_load(&server->is_stopping);
+}
+
+/* The first idle period may have begun before this call, so it waits for two. */
+static bool wait_for_idle_client(struct fake_server *server)
+{
+    int count = fake_clock_idle_count() + 2;
+
+    while (fake_clock_idle_count() < count && !atomic_load(&server->is_stopping))
+        usleep(1000);
+    return !atomic_load(&server->is_stopping);
+}
+
+bool fake_delay(struct fake_server *server, int milliseconds)
+{
+    if (!wait_for_idle_client(server))
+        return false;
+    fake_clock_advance(milliseconds);
+    return wait_for_idle_client(server);
 }
 
 void fake_stay_silent(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
 
+    atomic_fetch_add(&server->silences, 1);
     while (fake_read(server, connection, request))
         continue;
 }
@@ -186,7 +218,7 @@ void fake_stay_silent(struct fake_server *server, int connection)
 int fake_black_hole(char url[64], int out_fillers[BLACK_HOLE_FILLERS])
 {
     struct sockaddr_in address;
-    int listener = bound_socket(&address);
+    int listener = bound_socket(0, &address);
 
     die_unless(listen(listener, 0) == 0, "listen");
     snprintf(url, 64, "http://127.0.0.1:%d", ntohs(address.sin_port));
@@ -202,6 +234,6 @@ int fake_refusing_port(void)
 {
     struct sockaddr_in address;
 
-    close(bound_socket(&address));
+    (void)bound_socket(0, &address); /* stays open, to reserve the port */
     return ntohs(address.sin_port);
 }

@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "fake_clock.h"
+
 enum { FAKE_CONNECTIONS_MAX = 64, FAKE_REQUEST_BYTES = 16384 };
 
 struct fake_server;
@@ -17,8 +19,10 @@ struct fake_server {
     fake_handler handler;
     void *self; /* the test's context */
     char url[64];
-    int listener;
-    atomic_int connections, requests;
+    int listener, reservation;
+    /* Connections accepted, requests read, calls of fake_reply() finished, calls of fake_stay_silent() begun, and
+     * connections closed. */
+    atomic_int connections, requests, replies, silences, closed;
     atomic_bool is_stopping;
     pthread_t acceptor;
     pthread_mutex_t lock, listener_lock;
@@ -41,8 +45,10 @@ bool fake_send(int connection, const char *text);
 bool fake_reply(int connection, int status, const char *body);
 /* Makes close() send a TCP reset. */
 void fake_reset(int connection);
-/* Returns false if the server is stopping. */
-bool fake_sleep(struct fake_server *server, int milliseconds);
+/* These two return false if the server is stopping. The first waits until `*counter` reaches `count`. The second
+ * delays a response: it advances the simulated clock while the client waits, and lets the client react to that. */
+bool fake_wait_for(struct fake_server *server, const atomic_int *counter, int count);
+bool fake_delay(struct fake_server *server, int milliseconds);
 /* Reads requests without responding, until the peer closes or the server stops. */
 void fake_stay_silent(struct fake_server *server, int connection);
 
@@ -50,5 +56,6 @@ void fake_stay_silent(struct fake_server *server, int connection);
  * `out_fillers` keep it full. */
 enum { BLACK_HOLE_FILLERS = 8 };
 int fake_black_hole(char url[64], int out_fillers[BLACK_HOLE_FILLERS]);
-/* Returns a port of 127.0.0.1 that has no listener. */
+/* Returns a port of 127.0.0.1 that has no listener. The kernel assigns it to no other process until this one
+ * exits, but a socket with SO_REUSEADDR can listen on it. */
 int fake_refusing_port(void);

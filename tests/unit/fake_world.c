@@ -1,45 +1,20 @@
-/* A fake I/O interface and a simulated clock for tests of the sidecar and of init. */
+/* A fake I/O interface for tests of the sidecar and of init. */
 #include "fake_world.h"
 
 #include <assert.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "scratch.h"
-
-/* Simulated waiting time. It is added to the process's clocks, so that no test has to sleep. */
-static _Atomic int64_t waited_ms; /* atomic, because a test's server thread may advance it too */
-static atomic_bool clock_is_stopped;
-
-int clock_gettime(clockid_t clock, struct timespec *out)
-{
-    int result = (int)syscall(SYS_clock_gettime, clock, out);
-
-    if (clock_is_stopped)
-        *out = (struct timespec){.tv_sec = 1000};
-    out->tv_sec += waited_ms / 1000;
-    out->tv_nsec += waited_ms % 1000 * 1000000;
-    out->tv_sec += out->tv_nsec / 1000000000;
-    out->tv_nsec %= 1000000000;
-    return result;
-}
 
 static void hang(bool hangs, struct deadline deadline)
 {
     int64_t left_ms = deadline_left_ms(deadline);
 
     if (hangs)
-        waited_ms += left_ms < 3000 ? left_ms : 3000;
+        fake_clock_advance(left_ms < 3000 ? left_ms : 3000);
 }
-
-void fake_world_let_pass(int64_t ms) { waited_ms += ms; }
-
-void fake_world_stop_clock(void) { clock_is_stopped = true; }
 
 static void hang_api(struct fake_world *fake, struct deadline deadline)
 {
@@ -263,15 +238,7 @@ static void event(void *self, bool is_warning, const char *reason, const struct 
     message_copy_line(message, fake->last_event_text, sizeof fake->last_event_text);
 }
 
-/* The clock advances only by simulated waits and jumps, so no test depends on the speed of the machine. */
-static int64_t now_ms(void *self)
-{
-    static int64_t began_ms;
-
-    if (began_ms == 0)
-        began_ms = monotonic_ms() - waited_ms;
-    return began_ms + waited_ms + ((const struct fake_world *)self)->jumped_ms;
-}
+static int64_t now_ms(void *self) { return monotonic_ms() + ((const struct fake_world *)self)->jumped_ms; }
 
 static uint64_t some(void *self)
 {
@@ -283,7 +250,7 @@ static bool wait_for(void *self, struct deadline deadline)
 {
     if (((const struct fake_world *)self)->is_poked)
         return true;
-    waited_ms += deadline_left_ms(deadline);
+    fake_clock_advance(deadline_left_ms(deadline));
     return false;
 }
 

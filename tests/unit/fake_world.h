@@ -1,9 +1,10 @@
 /* A fake I/O interface for the sidecar and for init. It returns the responses that the test has set, and counts the
- * calls. Its clock advances only by `jumped_ms`, fake_world_let_pass() and simulated waits. The member list is that of
+ * calls. Its clock is that of fake_clock.h plus `jumped_ms`, and its waits advance it. The member list is that of
  * `view`. */
 #pragma once
 
 #include "../stubs/stub_world.h"
+#include "fake_clock.h"
 #include "usher/sidecar/sidecar.h"
 
 struct fake_world {
@@ -48,10 +49,6 @@ struct fake_world {
 /* Creates the data and plan directories in `folder` (see scratch.h), and a cluster of the members 1 to `voters` in the
  * pods etcd-0 and up. All are healthy and recorded, and the first is the local member. */
 void fake_world_init(struct fake_world *fake, const char *folder, size_t voters);
-/* Advances the process's clocks by `ms`. */
-void fake_world_let_pass(int64_t ms);
-/* From now on, real time does not advance the process's clocks, so that ages are reproducible. */
-void fake_world_stop_clock(void);
 /* Initializes a sidecar whose member is a voter with a quorum, and has finished starting. */
 void fake_world_sidecar(struct fake_world *fake, struct sidecar *sidecar);
 /* Runs one iteration of `task` on `sidecar->iteration`, and stores its report in `sidecar->report`. The task keeps its

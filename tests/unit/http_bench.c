@@ -53,13 +53,10 @@ struct answer ask_one(struct http_client *client, const char *url, const char *b
 {
     struct answer answer;
     struct http_batch *batch = begin_batch(client, take_answer, NULL, limit_ms);
-    int64_t began_ms = monotonic_ms();
 
     add_request(batch, url, body, &answer);
     assert_true(http_batch_run(batch, true));
     assert_int_equal(answer.count, 1);
-    if (limit_ms == LONG_MS && monotonic_ms() - began_ms > SOON_MS)
-        fail_msg("%s waited for its deadline", url);
     return answer;
 }
 

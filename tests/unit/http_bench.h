@@ -4,9 +4,8 @@
 #include "fake_server.h"
 #include "usher/http/http_client.h"
 
-/* SHORT_MS is a timeout that a test waits for. LONG_MS must never be reached. SOON_MS means "well before LONG_MS" on a
- * loaded machine. */
-enum { SHORT_MS = 300, LONG_MS = 60000, SOON_MS = 20000 };
+/* SHORT_MS is a timeout that a test allows to expire (fake_clock.h). LONG_MS is one that it does not. */
+enum { SHORT_MS = 300, LONG_MS = 60000 };
 
 struct answer {
     int count;
@@ -23,7 +22,7 @@ void add_request(struct http_batch *batch, const char *url, const char *body, st
 void take_answer(void *self, struct http_batch *batch, void *tag,
                  const struct http_reply *reply); /* an http_on_reply */
 
-/* Runs a batch of one request. With LONG_MS, the test fails if the request takes longer than SOON_MS. */
+/* Runs a batch of one request. */
 struct answer ask_one(struct http_client *client, const char *url, const char *body, int limit_ms);
 
 /* Handlers for a fake_server. answer_each() responds to every request with 200. The others send the text in the

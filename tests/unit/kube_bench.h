@@ -13,7 +13,7 @@
 #include "scratch.h"
 #include "usher/kube/kube_client.h"
 
-enum { LONG_MS = 60000, SOON_MS = 20000 };
+enum { LONG_MS = 60000 };
 
 #define TOKEN "eyJ-first.token"
 #define PATH "/api/v1/namespaces/ns/pods/etcd-0"

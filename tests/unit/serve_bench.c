@@ -14,7 +14,6 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -155,12 +154,8 @@ void http_ask(const struct serve_bench *bench, const char *method, const char *p
 
 void http_get_well(struct serve_bench *bench, const char *path, struct http_reply *out)
 {
-    struct deadline deadline = deadline_in_ms(GENEROUS_MS);
-
-    do {
-        serve_bench_publish_well(bench);
-        http_get(bench, path, out);
-    } while (out->status == 503 && !deadline_is_over(deadline));
+    serve_bench_publish_well(bench);
+    http_get(bench, path, out);
 }
 
 int raw_connect(const struct serve_bench *bench, unsigned from)
@@ -184,15 +179,13 @@ void raw_send(int fd, const char *text)
 
 bool raw_read(int fd, char *out, size_t out_bytes, const char *until)
 {
-    struct deadline deadline = deadline_in_ms(GENEROUS_MS);
     size_t length = 0;
 
     out[0] = '\0';
     while (until == NULL || strstr(out, until) == NULL) {
         struct pollfd one = {.fd = fd, .events = POLLIN};
         ssize_t got;
-        assert_false(deadline_is_over(deadline));
-        if (poll(&one, 1, (int)deadline_left_ms(deadline)) <= 0)
+        if (poll(&one, 1, GENEROUS_MS) <= 0)
             continue;
         got = recv(fd, out + length, out_bytes - 1 - length, 0);
         if (got <= 0)
@@ -206,13 +199,8 @@ bool raw_read(int fd, char *out, size_t out_bytes, const char *until)
 
 enum leave_asked serve_bench_await_asked(struct serve_bench *bench)
 {
-    struct deadline deadline = deadline_in_ms(GENEROUS_MS);
-    const struct timespec pause = {.tv_nsec = 2 * 1000 * 1000};
     enum leave_asked how = LEAVE_NOT_ASKED;
 
-    while (!leave_request_pending(bench->leave, &how)) {
-        assert_false(deadline_is_over(deadline));
-        nanosleep(&pause, NULL);
-    }
+    FAKE_AWAIT(leave_request_pending(bench->leave, &how));
     return how;
 }

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdbool.h>
 
+#include "fake_clock.h"
 #include "usher/serve/serve.h"
 
 enum { GENEROUS_MS = 60 * 1000 };
@@ -36,10 +37,10 @@ void http_ask(const struct serve_bench *bench, const char *method, const char *p
               struct http_reply *out);
 #define http_get(bench, path, out) http_ask(bench, "GET", path, 1, out)
 
-/* Publishes a healthy status and sends a GET. Retries on 503, because the status can become stale on a slow machine. */
+/* Publishes a healthy status and sends a GET. */
 void http_get_well(struct serve_bench *bench, const char *path, struct http_reply *out);
 
-/* Opens a plain TCP connection, for invalid requests. Receiving and closing have a generous timeout. */
+/* Opens a plain TCP connection, for invalid requests. */
 int raw_connect(const struct serve_bench *bench, unsigned from);
 void raw_send(int fd, const char *text); /* ignores errors, such as a closed connection */
 /* Reads until the peer closes the connection (returns true) or `until` is received. */

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "fake_clock.h"
 #include "usher/util/child.h"
 
 static struct child child;
@@ -26,10 +27,12 @@ static void run(const char *script, int64_t limit_ms)
         fail_msg("%s", err.text);
 }
 
-static void wait_for_exit(void)
+static void wait_for_exit(void) { FAKE_AWAIT(child_has_exited(&child)); }
+
+static void wait_for_output(void)
 {
-    while (!child_has_exited(&child))
-        usleep(2000);
+    FAKE_AWAIT(child_has_exited(&child) || child.output_bytes > 0);
+    assert_false(child_has_exited(&child));
 }
 
 static void output_is_captured(void **state)
@@ -61,8 +64,7 @@ static void it_is_terminated_at_the_deadline(void **state)
 {
     (void)state;
     run("trap 'echo told; exit 0' TERM; echo up; while :; do sleep 0.01; done", 60 * 1000);
-    while (child.output_bytes == 0)
-        assert_false(child_has_exited(&child));
+    wait_for_output();
     child.deadline = deadline_in_ms(0);
     wait_for_exit();
     assert_true(child.is_terminating);
@@ -73,8 +75,7 @@ static void it_is_killed_if_it_ignores_sigterm(void **state)
 {
     (void)state;
     run("trap '' TERM; echo up; while :; do sleep 0.01; done", 60 * 1000);
-    while (child.output_bytes == 0)
-        assert_false(child_has_exited(&child));
+    wait_for_output();
     child_terminate(&child);
     child.deadline = deadline_in_ms(0); /* as if CHILD_KILL_AFTER_MS had passed */
     child_done(&child);
@@ -88,10 +89,9 @@ static void it_inherits_no_descriptors(void **state)
     char byte;
 
     (void)state;
-    assert_int_equal(pipe(ends), 0); /* without O_CLOEXEC, as a library might do */
+    assert_int_equal(pipe2(ends, O_NONBLOCK), 0); /* without O_CLOEXEC, as a library might do */
     run("echo up; exec sleep 60", 60 * 1000);
-    while (child.output_bytes == 0)
-        assert_false(child_has_exited(&child));
+    wait_for_output();
     close(ends[1]);
     assert_int_equal(read(ends[0], &byte, 1), 0); /* EOF: no other process holds the write end */
     close(ends[0]);

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include <cmocka.h>
 
@@ -16,7 +15,7 @@
 #include "usher/status/publish.h"
 #include "usher/util/deadline.h"
 
-enum { ETCDS = 3, GENEROUS_MS = 60 * 1000, METRICS_BYTES_MAX = 2048 };
+enum { ETCDS = 3, POLL_TIMEOUT_MS = 1500, METRICS_BYTES_MAX = 2048 };
 
 /* Three etcds, and a sidecar for the third. Every member's sidecar address has that port, but the other two sidecars do
  * not exist. */
@@ -95,6 +94,7 @@ static int tear_down(void **state)
 {
     struct bench *bench = *state;
 
+    fake_clock_allow(0);
     cluster_poll_stop(bench->poller);
     status_board_free(bench->board);
     for (size_t i = 0; i < ETCDS; i++)
@@ -106,15 +106,8 @@ static int tear_down(void **state)
 
 static void request_poll(struct bench *bench)
 {
-    const struct timespec pause = {.tv_nsec = 1000 * 1000};
-    struct deadline limit = deadline_in_ms(GENEROUS_MS);
-
     status_board_request_round(bench->board);
-    while (status_board_read(bench->board, &bench->seen) != 0 && bench->seen.asked_at_ms < 0) {
-        if (deadline_is_over(limit))
-            fail_msg("the poll did not run");
-        nanosleep(&pause, NULL);
-    }
+    FAKE_AWAIT(status_board_read(bench->board, &bench->seen) == 0 || bench->seen.asked_at_ms >= 0);
 }
 
 static void assert_reaches(const struct bench *bench, const char *wanted)
@@ -182,6 +175,7 @@ static void an_unresponsive_member_does_not_block_the_poll(void **state)
     struct bench *bench = *state;
 
     bench->etcds[1].self = NULL;
+    fake_clock_allow_after(&bench->etcds[0].replies, 1, POLL_TIMEOUT_MS);
     request_poll(bench);
     assert_int_equal(published_member_health(&bench->seen.members[0]), MEMBER_HEALTHY);
     assert_int_equal(published_member_health(&bench->seen.members[1]), MEMBER_SILENT);

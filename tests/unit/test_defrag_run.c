@@ -202,7 +202,7 @@ static void free_space(void *self, const struct member_list *list, struct deadli
 static bool advance_clock(void *self, struct deadline deadline)
 {
     (void)self;
-    fake_world_let_pass(deadline_left_ms(deadline));
+    fake_clock_advance(deadline_left_ms(deadline));
     return false;
 }
 

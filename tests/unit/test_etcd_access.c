@@ -27,10 +27,11 @@ struct fake_etcd {
         is_learner; /* lists_to_all: like 3.4, it serves the member list and status without a token */
     const char *refuses_token_with, *roles, *members, *metrics; /* NULL: it is the only member; it has no metrics */
     const char *status_error;
-    int login_takes_ms, denial_takes_ms;
+    int login_takes_ms;
+    const atomic_int *login_awaits, *denial_awaits; /* the response is sent once the counter is positive */
     bool has_no_quorum, hangs_up;
     bool uses_common_name; /* of a client certificate, for requests without a token; no such user exists */
-    atomic_int logins, good_token, writes;
+    atomic_int logins, good_token, writes, denials, role_reads;
 };
 
 static int token_of(const char *request)
@@ -48,7 +49,8 @@ static bool log_in(struct fake_etcd *etcd, struct fake_server *server, int conne
     if (etcd->is_learner)
         return fake_reply(connection, 503, REFUSAL("rpc not supported for learner"));
     atomic_fetch_add(&etcd->logins, 1);
-    if (etcd->login_takes_ms > 0 && !fake_sleep(server, etcd->login_takes_ms))
+    fake_clock_advance(etcd->login_takes_ms);
+    if (etcd->login_awaits != NULL && !fake_wait_for(server, etcd->login_awaits, 1))
         return false;
     if (etcd->hangs_up)
         return false;
@@ -58,6 +60,24 @@ static bool log_in(struct fake_etcd *etcd, struct fake_server *server, int conne
         return fake_reply(connection, 400, REFUSAL("authentication failed, invalid user ID or password"));
     snprintf(body, sizeof body, "{" HEADER ",\"token\":\"t%d\"}", atomic_fetch_add(&etcd->good_token, 1) + 1);
     return fake_reply(connection, 200, body);
+}
+
+static bool deny(struct fake_etcd *etcd, struct fake_server *server, int connection)
+{
+    atomic_fetch_add(&etcd->denials, 1);
+    return (etcd->denial_awaits == NULL || fake_wait_for(server, etcd->denial_awaits, 1)) &&
+           fake_reply(connection, 403, REFUSAL("permission denied"));
+}
+
+static bool send_roles(struct fake_etcd *etcd, int connection)
+{
+    char body[512];
+    bool is_sent;
+
+    snprintf(body, sizeof body, "{" HEADER "%s}", etcd->roles);
+    is_sent = fake_reply(connection, 200, body);
+    atomic_fetch_add(&etcd->role_reads, 1);
+    return is_sent;
 }
 
 static bool answer(struct fake_etcd *etcd, struct fake_server *server, int connection, const char *request)
@@ -75,8 +95,7 @@ static bool answer(struct fake_etcd *etcd, struct fake_server *server, int conne
         return log_in(etcd, server, connection);
     if (etcd->has_auth && !(etcd->lists_to_all && (is_list || is_status))) {
         if (token == 0 && etcd->uses_common_name)
-            return (etcd->denial_takes_ms == 0 || fake_sleep(server, etcd->denial_takes_ms)) &&
-                   fake_reply(connection, 403, REFUSAL("permission denied"));
+            return deny(etcd, server, connection);
         if (token == 0)
             return fake_reply(connection, 400, REFUSAL("user name is empty"));
         if (token != atomic_load(&etcd->good_token))
@@ -90,10 +109,8 @@ static bool answer(struct fake_etcd *etcd, struct fake_server *server, int conne
         return fake_reply(connection, 504, etcd->status_error);
     if (is_status)
         return fake_reply(connection, 200, "{" HEADER ",\"version\":\"3.6.14\",\"leader\":\"1\"}");
-    if (strstr(request, "/v3/auth/user/get") != NULL) {
-        snprintf(body, sizeof body, "{" HEADER "%s}", etcd->roles);
-        return fake_reply(connection, 200, body);
-    }
+    if (strstr(request, "/v3/auth/user/get") != NULL)
+        return send_roles(etcd, connection);
     atomic_fetch_add(&etcd->writes, strstr(request, "/v3/cluster/member/remove") != NULL ? 1 : 0);
     return fake_reply(connection, 200, "{" HEADER "}");
 }
@@ -135,6 +152,7 @@ static int tear_down(void **state)
 {
     struct bench *bench = *state;
 
+    fake_clock_allow(0);
     etcd_client_done(&bench->client);
     fake_server_stop(&bench->etcd.server);
     free(bench);
@@ -323,24 +341,21 @@ static void a_learner_that_accepts_no_token_is_read_from_its_metrics(void **stat
  * arrives. */
 static void a_slow_login_succeeds_without_delaying_polls(void **state)
 {
+    enum { POLL_MS = 900 };
+    static atomic_int may_log_in;
     struct bench *bench = *state;
-    int64_t began_ms = monotonic_ms();
-    int polls = 0;
 
-    bench->etcd.login_takes_ms = 1500;
-    assert_int_equal(poll_etcd(bench, 900)->state, ENDPOINT_REFUSES);
-    assert_true(bench->view.endpoints[0].has_quorum);
-    assert_int_equal(bench->view.access, REASON_ACCESS_LOGIN);
-    for (; (bench->view.endpoints[0].state != ENDPOINT_SERVING || bench->view.access != REASON_UNKNOWN) &&
-           monotonic_ms() - began_ms < SOON_MS;
-         polls++) {
-        usleep(50 * 1000);
-        poll_etcd(bench, 900);
+    bench->etcd.login_awaits = &may_log_in;
+    fake_clock_allow_after(&bench->etcd.logins, 1, POLL_MS / 3);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(poll_etcd(bench, POLL_MS)->state, ENDPOINT_REFUSES);
+        assert_true(bench->view.endpoints[0].has_quorum);
+        assert_int_equal(bench->view.access, REASON_ACCESS_LOGIN);
+        fake_clock_advance(POLL_MS);
     }
-    assert_int_equal(bench->view.endpoints[0].state, ENDPOINT_SERVING);
-    assert_int_equal(bench->view.access, REASON_UNKNOWN);
+    may_log_in = 1;
+    FAKE_AWAIT(poll_etcd(bench, POLL_MS)->state == ENDPOINT_SERVING && bench->view.access == REASON_UNKNOWN);
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
-    assert_true(polls > 1);
 }
 
 static void each_access_problem_has_its_reason(void **state)
@@ -396,9 +411,12 @@ static void a_denial_is_judged_by_the_token_that_was_sent(void **state)
     struct bench *bench = *state;
 
     bench->etcd.uses_common_name = true;
-    bench->etcd.login_takes_ms = 1300; /* the poll starts without a token after 1 s */
-    bench->etcd.denial_takes_ms = 800;
+    /* The poll starts without a token after 1 s, and the token arrives before the denial. */
+    fake_clock_allow_after(&bench->etcd.logins, 1, 1000);
+    bench->etcd.login_awaits = &bench->etcd.denials;
+    bench->etcd.denial_awaits = &bench->etcd.role_reads;
     poll_etcd(bench, 30 * 1000);
+    assert_true(bench->etcd.denials > 0);
     assert_int_not_equal(bench->view.access, REASON_ACCESS_NOT_ROOT);
 }
 
@@ -412,7 +430,7 @@ static void waiting_for_a_quorum_does_not_lengthen_the_pause(void **state)
     bench->client.login.is_wanted = true;
     assert_false(etcd_client_authenticate(&bench->client, &address, 1, LONG_MS));
     assert_int_equal(atomic_load(&bench->etcd.logins), 1);
-    assert_in_range(bench->client.login.retry_at_ms, 1, monotonic_ms() + 5000);
+    assert_int_equal(bench->client.login.retry_at_ms, monotonic_ms() + 5000);
 }
 
 static void a_member_that_shuts_down_does_not_lengthen_the_pause(void **state)
@@ -431,9 +449,12 @@ static void a_dead_machine_does_not_lengthen_the_pause(void **state)
     const char *addresses[] = {hole_url, bench->etcd.server.url};
 
     bench->client.login.is_wanted = true;
-    assert_true(etcd_client_authenticate(&bench->client, addresses, 2, LONG_MS));
-    assert_in_range(bench->client.login.retry_at_ms, 1,
-                    monotonic_ms() + 9000); /* the first address alone took a second */
+    fake_clock_allow(1000); /* until the second address is tried */
+    assert_false(etcd_client_authenticate(&bench->client, addresses, 2, 1000));
+    FAKE_AWAIT(!etcd_client_authenticate(&bench->client, addresses, 2, 0) && bench->etcd.role_reads == 1);
+    fake_clock_advance(1000); /* until the first is abandoned */
+    assert_true(etcd_client_authenticate(&bench->client, addresses, 2, 0));
+    assert_int_equal(bench->client.login.retry_at_ms, monotonic_ms() + 5000);
     close(hole);
     for (int i = 0; i < BLACK_HOLE_FILLERS; i++)
         close(fillers[i]);
@@ -486,14 +507,19 @@ static void an_unresponsive_endpoint_is_not_waited_for_again(void **state)
     int fillers[BLACK_HOLE_FILLERS], hole = fake_black_hole(hole_url, fillers);
     struct poll_request request = {.address_count = 2,
                                    .addresses = {{.text = bench->etcd.server.url}, {.text = hole_url}}};
+    enum { REQUESTS_A_POLL = 3 }; /* status, range and list */
     int64_t began_ms;
 
+    bench->etcd.has_auth = false;
+    bench->settings.tls.user[0] = '\0';
+    fake_clock_allow_after(&bench->etcd.server.replies, REQUESTS_A_POLL, SHORT_MS);
     assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(SHORT_MS), &bench->view, NULL));
     assert_int_equal(bench->view.endpoints[1].reach, REACH_TIMEOUT);
     request.addresses[1].was_unresponsive = true;
+    fake_clock_allow_after(&bench->etcd.server.replies, 2 * REQUESTS_A_POLL, LONG_MS);
     began_ms = monotonic_ms();
     assert_true(etcd_client_poll(&bench->client, &request, deadline_in_ms(LONG_MS), &bench->view, NULL));
-    assert_true(monotonic_ms() - began_ms < LONG_MS / 2);
+    assert_true(monotonic_ms() - began_ms < 1000);
     assert_int_equal(bench->view.live, LIVE_REACHABLE);
     assert_int_equal(bench->view.endpoints[0].state, ENDPOINT_SERVING);
     assert_int_equal(bench->view.endpoints[1].state, ENDPOINT_UNKNOWN); /* it may have come back */

@@ -11,20 +11,28 @@
 #include "fake_server.h"
 #include "usher/etcd/etcd_client.h"
 
-enum { TARGET = 0xb0, LIMIT_MS = 20 * 1000, ROUND_MS = 300 };
+enum { TARGET = 0xb0, LIMIT_MS = 20 * 1000, ROUND_MS = 300, REQUESTS = 3 };
 
 #define STATUS "{\"header\":{\"cluster_id\":\"10\",\"member_id\":\"1\"},\"version\":\"3.6.14\",\"leader\":\"1\"}"
 #define METRICS                                                                                                        \
     "etcd_network_active_peers{Local=\"1\",Remote=\"b0\"} 1\n"                                                         \
     "etcd_network_peer_received_bytes_total{From=\"b0\"} 77\netcd_server_has_leader 1\n"
 
-/* Every response is delayed, so the delays of sequential requests add up. */
+static atomic_int arrived, released;
+
+/* Responds only once all requests have arrived, so sequential requests would get no response. */
 static void serve_as_etcd(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
 
-    while (fake_read(server, connection, request) && fake_sleep(server, ROUND_MS))
-        (void)fake_reply(connection, 200, strstr(request, "GET /metrics") == request ? METRICS : STATUS);
+    while (fake_read(server, connection, request)) {
+        if (++arrived == REQUESTS) {
+            fake_clock_advance(ROUND_MS);
+            released = 1;
+        }
+        if (fake_wait_for(server, &released, 1))
+            (void)fake_reply(connection, 200, strstr(request, "GET /metrics") == request ? METRICS : STATUS);
+    }
 }
 
 static void one_round_trip_reads_status_and_metrics(void **state)
@@ -34,7 +42,6 @@ static void one_round_trip_reads_status_and_metrics(void **state)
                                       {.source = STATUS_FROM_REQUEST, .about = {TARGET}}};
     struct fake_server servers[2];
     struct etcd_client client;
-    int64_t took_ms;
 
     (void)state;
     for (int i = 0; i < 2; i++) {
@@ -42,16 +49,14 @@ static void one_round_trip_reads_status_and_metrics(void **state)
         queries[i].address = servers[i].url;
     }
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
-    took_ms = monotonic_ms();
     etcd_client_ask(&client, queries, 2, deadline_in_ms(LIMIT_MS));
-    took_ms = monotonic_ms() - took_ms;
     assert_true(queries[0].responded == TRI_YES && queries[1].responded == TRI_YES &&
                 queries[1].status.member.value == 1);
     assert_false(queries[0].metrics.was_read); /* the target has no peer metrics about itself */
     assert_int_equal(atomic_load(&servers[0].requests), 1);
     assert_true(queries[1].metrics.was_read && queries[1].metrics.shows_connected &&
                 queries[1].metrics.received_bytes == 77);
-    assert_in_range(queries[1].metrics.response_ms, ROUND_MS, took_ms);
+    assert_int_equal(queries[1].metrics.response_ms, ROUND_MS);
     assert_true(queries[1].metrics.is_here);
     assert_memory_equal(queries[1].metrics.address, "\0\0\0\0\0\0\0\0\0\0\xff\xff\x7f\0\0\x01", TCP_ADDRESS_BYTES);
     etcd_client_done(&client);

@@ -8,17 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "fake_server.h"
-#include "fake_world.h"
 #include "usher/etcd/etcd_client.h"
 
-enum { POLL_MS = 20 * 1000, LATE_MS = 150, FAR_MS = 30 * 1000 };
+enum { POLL_MS = 20 * 1000, LATE_MS = 150, FAR_MS = 30 * 1000, REQUESTS_A_POLL = 3 /* status, range and list */ };
 
 #define HEADER_OF(id)                                                                                                  \
     "\"header\":{\"cluster_id\":\"10\",\"member_id\":\"" id "\",\"revision\":\"5\",\"raft_term\":\"2\"}"
@@ -46,11 +42,14 @@ static void serve_as_voter(struct fake_server *server, int connection)
         continue;
 }
 
+/* Responds after the voter in `self`. */
 static void serve_as_late_learner(struct fake_server *server, int connection)
 {
+    const struct fake_server *voter = server->self;
     char request[FAKE_REQUEST_BYTES];
 
-    while (fake_read(server, connection, request) && fake_sleep(server, LATE_MS))
+    while (fake_read(server, connection, request) && fake_wait_for(server, &voter->replies, REQUESTS_A_POLL) &&
+           fake_delay(server, LATE_MS))
         if (strstr(request, "/status") != NULL)
             (void)fake_reply(connection, 200,
                              "{" HEADER_OF("2") ",\"version\":\"3.5.36\",\"leader\":\"1\",\"raftIndex\":\"7\","
@@ -59,20 +58,15 @@ static void serve_as_late_learner(struct fake_server *server, int connection)
             (void)fake_reply(connection, 400, "{\"code\":14,\"error\":\"etcdserver: rpc not supported for learner\"}");
 }
 
-static int64_t real_ms(void)
-{
-    struct timespec now;
-    (void)syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &now);
-    return now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
-/* Causes no real delay: each response only advances the program's clock by FAR_MS. */
+/* Responds after the server in `self` has sent its status. The linearizable read takes FAR_MS. */
 static void serve_as_remote_voter(struct fake_server *server, int connection)
 {
+    const struct fake_server *other = server->self;
     char request[FAKE_REQUEST_BYTES];
 
-    while (fake_read(server, connection, request)) {
-        fake_world_let_pass(FAR_MS);
+    while (fake_read(server, connection, request) && fake_wait_for(server, &other->replies, 1)) {
+        if (strstr(request, "/range") != NULL)
+            fake_clock_advance(FAR_MS);
         if (!answer_as_voter(connection, request))
             return;
     }
@@ -97,20 +91,22 @@ static void an_identified_endpoint_is_not_waited_for(void **state)
     struct fake_server far, slower;
     struct etcd_client client;
     struct poll_request request = {.first_linearizable_read_is_enough = true, .address_count = 2};
-    int64_t began_ms = real_ms();
+    int64_t began_ms = monotonic_ms();
 
     (void)state;
     assert_non_null(view);
-    fake_server_start(&far, serve_as_remote_voter, NULL);
     fake_server_start(&slower, serve_status_only, NULL);
+    fake_server_start(&far, serve_as_remote_voter, &slower);
+    fake_clock_allow_after(&far.replies, REQUESTS_A_POLL, 10 * FAR_MS);
     request.addresses[0].text = far.url;
     request.addresses[1].text = slower.url;
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
     assert_true(etcd_client_poll(&client, &request, deadline_in_ms(10 * FAR_MS), view, NULL));
+    fake_clock_allow(0);
     assert_int_equal(view->live, LIVE_REACHABLE);
     assert_int_equal(view->endpoints[1].state, ENDPOINT_UNKNOWN);
     assert_int_equal(view->endpoints[1].member.value, 1);
-    assert_true(real_ms() - began_ms < FAR_MS);
+    assert_in_range(monotonic_ms() - began_ms, FAR_MS, FAR_MS + 1000);
     etcd_client_done(&client);
     fake_server_stop(&far);
     fake_server_stop(&slower);
@@ -124,20 +120,17 @@ static void a_slow_local_learner_is_waited_for(void **state)
     struct fake_server local, other;
     struct etcd_client client;
     struct poll_request request = {.first_linearizable_read_is_enough = true, .includes_own = true, .address_count = 2};
-    int64_t took_ms = monotonic_ms();
 
     (void)state;
     assert_non_null(view);
-    fake_server_start(&local, serve_as_late_learner, NULL);
     fake_server_start(&other, serve_as_voter, NULL);
+    fake_server_start(&local, serve_as_late_learner, &other);
     request.addresses[0].text = local.url;
     request.addresses[1].text = other.url;
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
     assert_true(etcd_client_poll(&client, &request, deadline_in_ms(POLL_MS), view, NULL));
-    took_ms = monotonic_ms() - took_ms;
     assert_int_equal(view->live, LIVE_REACHABLE);
     assert_int_equal(view->endpoints[0].state, ENDPOINT_LEARNER);
-    assert_true(took_ms < POLL_MS / 2);
     etcd_client_done(&client);
     fake_server_stop(&local);
     fake_server_stop(&other);
@@ -148,7 +141,7 @@ static void a_slow_local_learner_is_waited_for(void **state)
 struct lister {
     const char *version, *refusal; /* NULL = it returns the list */
     atomic_bool delays_status;
-    atomic_int reads, lists;
+    atomic_int reads, lists, statuses;
 };
 
 static void serve_as_lister(struct fake_server *server, int connection)
@@ -158,7 +151,9 @@ static void serve_as_lister(struct fake_server *server, int connection)
 
     while (fake_read(server, connection, request)) {
         bool wants_list = strstr(request, "/list") != NULL;
-        if (strstr(request, "/status") != NULL && lister->delays_status && !fake_sleep(server, LATE_MS))
+        int number = strstr(request, "/status") != NULL ? ++lister->statuses : 0; /* of the poll; each has one list */
+        if (number > 0 && lister->delays_status &&
+            !(fake_wait_for(server, &lister->lists, number) && fake_delay(server, LATE_MS)))
             return;
         atomic_fetch_add(strstr(request, "/range") != NULL ? &lister->reads : &lister->lists,
                          strstr(request, "/status") == NULL);
@@ -321,7 +316,6 @@ static void a_removed_member_gets_no_status_request_and_is_not_waited_for(void *
                                    .expects_removals = true,
                                    .others_grace_ms = POLL_MS,
                                    .address_count = 2};
-    struct deadline deadline = deadline_in_ms(POLL_MS);
 
     (void)state;
     assert_non_null(view);
@@ -330,8 +324,7 @@ static void a_removed_member_gets_no_status_request_and_is_not_waited_for(void *
     request.addresses[0].text = voter.url;
     request.addresses[1].text = removed.url;
     assert_true(etcd_client_init(&client, &settings, -1, NULL));
-    assert_true(etcd_client_poll(&client, &request, deadline, view, NULL));
-    assert_true(deadline_left_ms(deadline) > 0);
+    assert_true(etcd_client_poll(&client, &request, deadline_in_ms(POLL_MS), view, NULL));
     assert_int_equal(atomic_load(&statuses_at_removed), 0);
     assert_int_equal(view->live, LIVE_REACHABLE);
     assert_int_equal(view->endpoints[0].raft_index, 9);

@@ -108,7 +108,7 @@ static void clock_skew_excludes_the_uncertainty(void **state)
         assert_int_equal(etcd_clock_off_ms(rows[i].date_s, rows[i].now_ms, rows[i].took_ms), rows[i].off_ms);
     assert_true(strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", gmtime_r(&late, &then)) > 0);
     snprintf(reply, sizeof reply, "HTTP/1.0 200 x\r\nDate: %s\r\n\r\n{\"etcdserver\":\"3.6.14\"}", date);
-    assert_in_range(probe_with_reply(reply).clock_skew_ms, 3500 * 1000, 3601 * 1000);
+    assert_int_equal(probe_with_reply(reply).clock_skew_ms, 3600 * 1000);
     assert_int_equal(probe_with_reply("HTTP/1.0 200 x\r\n\r\n{\"etcdserver\":\"3.6.14\"}").clock_skew_ms, 0);
 }
 

@@ -27,6 +27,13 @@ static void wake_at_first(void *self, struct http_batch *batch, void *tag, const
         assert_int_equal(write(waking->fd, "x", 1), 1);
 }
 
+static void time_out_when_answered(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+{
+    take_answer(self, batch, tag, reply);
+    if (reply->outcome == HTTP_ANSWERED)
+        fake_clock_allow(SHORT_MS);
+}
+
 static void a_wake_up_interrupts_the_batch(void **state)
 {
     struct fake_server good, silent;
@@ -47,17 +54,15 @@ static void a_wake_up_interrupts_the_batch(void **state)
     add_request(batch, silent.url, "{}", &unanswered);
     add_request(batch, good.url, "{}", &answered);
     assert_false(http_batch_run(batch, true));
-    assert_true(monotonic_ms() - began_ms < SOON_MS);
     assert_int_equal(answered.outcome, HTTP_ANSWERED);
     assert_int_equal(unanswered.count, 1);
     assert_int_not_equal(unanswered.outcome, HTTP_ANSWERED);
     /* The wake-up is still pending, but a batch that is not interruptible runs to its deadline. */
-    began_ms = monotonic_ms();
-    batch = begin_batch(client, take_answer, NULL, SHORT_MS);
+    batch = begin_batch(client, time_out_when_answered, NULL, SHORT_MS);
     add_request(batch, good.url, "{}", &answered);
     add_request(batch, silent.url, "{}", &unanswered);
     assert_true(http_batch_run(batch, false));
-    assert_true(monotonic_ms() - began_ms >= SHORT_MS - 5);
+    assert_int_equal(monotonic_ms() - began_ms, SHORT_MS);
     assert_int_equal(answered.outcome, HTTP_ANSWERED);
     assert_int_equal(unanswered.outcome, HTTP_UNKNOWN);
     http_client_free(client);
@@ -67,21 +72,20 @@ static void a_wake_up_interrupts_the_batch(void **state)
     close(ends[1]);
 }
 
-/* Replies late enough for the other servers to have accepted their connections. */
+/* Replies once the counter in the server's `self` is positive. */
 static void reply_late(struct fake_server *server, int connection)
 {
     char request[FAKE_REQUEST_BYTES];
 
-    if (fake_read(server, connection, request) && fake_sleep(server, 100))
+    if (fake_read(server, connection, request) && fake_wait_for(server, server->self, 1))
         fake_reply(connection, 200, "{}");
 }
 
 static void end_when_answered(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
-    (void)self;
-    take_answer(NULL, batch, tag, reply);
+    time_out_when_answered(self, batch, tag, reply);
     if (reply->outcome == HTTP_ANSWERED)
-        http_batch_end_by(batch, deadline_in_ms(50));
+        http_batch_end_by(batch, deadline_in_ms(SHORT_MS));
 }
 
 /* Requests run in parallel. A response does not queue behind 20 unanswered requests, and its callback can stop the wait
@@ -102,7 +106,7 @@ static void unresponsive_servers_do_not_delay_a_response(void **state)
         add_request(batch, silent.url, NULL, &answers[i]);
     add_request(batch, good.url, NULL, &answers[SILENT]);
     assert_true(http_batch_run(batch, true));
-    assert_true(monotonic_ms() - began_ms < SOON_MS);
+    assert_int_equal(monotonic_ms() - began_ms, SHORT_MS);
     assert_int_equal(answers[SILENT].outcome, HTTP_ANSWERED);
     for (int i = 0; i < SILENT; i++) {
         assert_int_equal(answers[i].count, 1);
@@ -123,13 +127,14 @@ static void a_sufficient_partial_body_is_a_response(void **state)
         const char *response;
         enum http_outcome outcome;
         const char *body;
+        int64_t takes_ms;
     } rows[] = {
-        {"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nword.", HTTP_ANSWERED, "word."},
-        {"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nword", HTTP_ANSWERED, "word"},
-        {"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nword", HTTP_UNKNOWN, ""},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nword.", HTTP_ANSWERED, "word.", 0},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nword", HTTP_ANSWERED, "word", 0},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nword", HTTP_UNKNOWN, "", SHORT_MS},
         {"HTTP/1.1 200 OK\r\nContent-Length: "
          "1000\r\n\r\n0123456789012345678901234567890123456789012345678901234567890123456789.",
-         HTTP_UNKNOWN, ""},
+         HTTP_UNKNOWN, "", 0},
     };
 
     (void)state;
@@ -138,10 +143,13 @@ static void a_sufficient_partial_body_is_a_response(void **state)
         struct http_client *client = new_client(-1);
         struct http_batch *batch = begin_batch(client, take_answer, NULL, SHORT_MS);
         struct answer answer = {0};
+        int64_t began_ms = monotonic_ms();
         fake_server_start(&server, say_and_stay, (void *)(uintptr_t)rows[i].response);
+        fake_clock_allow_after(&server.silences, 1, rows[i].takes_ms);
         http_batch_add(batch, &(struct http_request){
                                   .url = server.url, .max_body_bytes = 64, .is_enough = has_a_dot, .tag = &answer});
         assert_true(http_batch_run(batch, true));
+        assert_int_equal(monotonic_ms() - began_ms, rows[i].takes_ms);
         assert_int_equal(answer.outcome, rows[i].outcome);
         assert_string_equal(answer.body, rows[i].body);
         http_client_free(client);
@@ -164,7 +172,7 @@ static void record_connect_states(void *self, struct http_batch *batch, void *ta
     connect_states->silent_is_connecting = http_batch_is_connecting(batch, &connect_states->silent);
     connect_states->hole_is_connecting = http_batch_is_connecting(batch, &connect_states->hole);
     connect_states->good_is_connecting = http_batch_is_connecting(batch, &connect_states->good);
-    http_batch_end_by(batch, deadline_in_ms(1));
+    http_batch_end_by(batch, deadline_in_ms(0));
 }
 
 /* A server that accepted the connection and does not respond is distinguished from one that never accepted it. */
@@ -179,8 +187,8 @@ static void only_a_black_hole_is_still_connecting(void **state)
 
     (void)state;
     hole = fake_black_hole(hole_url, fillers);
-    fake_server_start(&good, reply_late, NULL);
     fake_server_start(&silent, say_and_stay, "");
+    fake_server_start(&good, reply_late, &silent.requests);
     add_request(batch, hole_url, NULL, &connect_states.hole);
     add_request(batch, silent.url, NULL, &connect_states.silent);
     add_request(batch, good.url, NULL, &connect_states.good);
@@ -200,24 +208,27 @@ static void only_a_black_hole_is_still_connecting(void **state)
 static void a_slow_request_continues_in_the_background(void **state)
 {
     struct fake_server slow, good, silent;
-    struct answer late = {0}, quick, never = {0};
+    struct answer late = {0}, never = {0};
     struct http_client *client = new_client(-1);
     struct http_batch *batch = begin_batch(client, take_answer, NULL, LONG_MS),
                       *hopeless = begin_batch(client, take_answer, NULL, LONG_MS);
-    int64_t began_ms = monotonic_ms();
+    static atomic_int may_reply;
 
     (void)state;
-    fake_server_start(&slow, reply_late, NULL);
+    fake_server_start(&slow, reply_late, &may_reply);
     fake_server_start(&good, answer_each, NULL);
     fake_server_start(&silent, say_and_stay, "");
     add_request(batch, slow.url, "{}", &late);
     add_request(hopeless, silent.url, "{}", &never);
     assert_false(http_batch_step(batch, deadline_in_ms(0)));
+    fake_clock_allow(5);
     assert_false(http_batch_step(hopeless, deadline_in_ms(5)));
-    while (late.count == 0 && monotonic_ms() - began_ms < SOON_MS) {
-        quick = ask_one(client, good.url, "{}", LONG_MS);
-        assert_int_equal(quick.outcome, HTTP_ANSWERED);
-    }
+    FAKE_AWAIT(ask_one(client, good.url, "{}", LONG_MS).outcome == HTTP_ANSWERED && slow.requests == 1 &&
+               silent.requests == 1);
+    assert_int_equal(late.count, 0);
+    may_reply = 1;
+    FAKE_AWAIT(slow.replies == 1);
+    FAKE_AWAIT(ask_one(client, good.url, "{}", LONG_MS).outcome == HTTP_ANSWERED && late.count > 0);
     assert_int_equal(late.outcome, HTTP_ANSWERED);
     assert_int_equal(never.count, 0);
     assert_true(http_batch_step(batch, deadline_in_ms(0)));

@@ -1,5 +1,6 @@
 /* The HTTP client against misbehaving servers: whether a request was not sent or may have been sent, and that every
  * deadline is met. */
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -99,25 +101,23 @@ static void a_post_has_its_headers_and_body(void **state)
     assert_int_equal(header[16 + strspn(header + 16, "0123456789")], 'm');
 }
 
-/* Replies whether a TCP keepalive timer runs on the client's end of the connection. */
+/* Replies whether the client's end of the connection, which is in this process, has TCP keepalive enabled. */
 static void reply_keepalive_state(struct fake_server *server, int connection)
 {
-    const char *port = strrchr(server->url, ':') + 1;
-    char request[FAKE_REQUEST_BYTES], line[256], wanted[16], remote[64], timer[64];
-    const char *answer = "none";
-    FILE *table;
+    enum { DESCRIPTORS_MAX = 1024 };
+    char request[FAKE_REQUEST_BYTES];
+    struct sockaddr_in peer, own;
+    socklen_t length = sizeof peer;
 
-    if (!fake_read(server, connection, request))
+    if (!fake_read(server, connection, request) || getpeername(connection, (struct sockaddr *)&peer, &length) != 0)
         return;
-    table = fopen("/proc/self/net/tcp", "r");
-    assert_non_null(table);
-    snprintf(wanted, sizeof wanted, ":%04lX", strtoul(port, NULL, 10));
-    while (fgets(line, sizeof line, table) != NULL)
-        if (sscanf(line, "%*s %*s %63s 01 %*s %63s", remote, timer) == 2 && strstr(remote, wanted) != NULL &&
-            strncmp(timer, "02:", 3) == 0)
-            answer = "keepalive";
-    fclose(table);
-    fake_reply(connection, 200, answer);
+    for (int fd = 0; fd < DESCRIPTORS_MAX; fd++) {
+        int is_on = 0;
+        socklen_t own_length = sizeof own, option_length = sizeof is_on;
+        if (getsockname(fd, (struct sockaddr *)&own, &own_length) == 0 && own_length == length &&
+            memcmp(&own, &peer, length) == 0 && getsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &is_on, &option_length) == 0)
+            fake_reply(connection, 200, is_on ? "keepalive" : "none");
+    }
 }
 
 static void a_long_call_is_kept_alive(void **state)
@@ -128,6 +128,7 @@ static void a_long_call_is_kept_alive(void **state)
     (void)state;
     fake_server_start(&server, reply_keepalive_state, NULL);
     assert_string_equal(ask_one(client, server.url, "{}", 20 * LONG_MS).body, "keepalive");
+    FAKE_AWAIT(server.closed == 1);
     assert_string_equal(ask_one(client, server.url, "{}", LONG_MS / 3).body, "none");
     http_client_free(client);
     fake_server_stop(&server);
@@ -155,6 +156,7 @@ static void a_connect_timeout_means_not_sent(void **state)
     int fillers[BLACK_HOLE_FILLERS], listener = fake_black_hole(url, fillers);
 
     (void)state;
+    fake_clock_allow(SHORT_MS);
     answer = ask_one(client, url, "{}", SHORT_MS);
     assert_int_equal(answer.outcome, HTTP_NOT_SENT);
     assert_false(answer.tcp_accepted);
@@ -183,14 +185,14 @@ static void an_invalid_url_means_not_sent(void **state)
 static void drip(struct fake_server *server, int connection)
 {
     say_after_request(server, connection);
-    while (fake_sleep(server, 10) && fake_send(connection, "x"))
+    while (fake_delay(server, SHORT_MS / 3) && fake_send(connection, "x"))
         continue;
 }
 
 static void pour(struct fake_server *server, int connection)
 {
     say_after_request(server, connection);
-    while (!atomic_load(&server->is_stopping) && fake_send(connection, "400\r\n") && fake_sleep(server, 1))
+    while (!atomic_load(&server->is_stopping) && fake_send(connection, "400\r\n"))
         for (int i = 0; i < 1024; i++)
             if (!fake_send(connection, i < 1023 ? "x" : "x\r\n"))
                 return;
@@ -222,25 +224,23 @@ static const struct bad {
     {"drips its body", drip, "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n", SHORT_MS},
 };
 
-/* Sends one request to the misbehaving server. Returns false if it timed out before the server read it, as can happen
- * on a busy machine. */
-static bool was_received(const struct bad *one, int limit_ms)
+static void check_outcome_is_unknown(const struct bad *one)
 {
     struct fake_server server;
     struct http_client *client = new_client(-1);
     struct answer answer;
-    int received;
+    int64_t began_ms = monotonic_ms(), took_ms, expected_ms = one->limit_ms == SHORT_MS ? SHORT_MS : 0;
 
     fake_server_start(&server, one->handler, (void *)(uintptr_t)one->response);
-    answer = ask_one(client, server.url, "{}", limit_ms);
-    received = atomic_load(&server.requests);
+    fake_clock_allow_after(&server.silences, 1, expected_ms);
+    answer = ask_one(client, server.url, "{}", one->limit_ms);
+    took_ms = monotonic_ms() - began_ms;
+    fake_clock_allow(0);
     http_client_free(client);
     fake_server_stop(&server);
-    if (received > 1)
-        fail_msg("a server that %s was asked %d times", one->what, received);
-    if (received == 1 && (answer.outcome != HTTP_UNKNOWN || !answer.tcp_accepted))
-        fail_msg("a server that %s: outcome %d, %s", one->what, (int)answer.outcome, answer.problem);
-    return received == 1;
+    if (server.requests != 1 || answer.outcome != HTTP_UNKNOWN || !answer.tcp_accepted || took_ms != expected_ms)
+        fail_msg("a server that %s: %d requests, outcome %d after %lld ms, %s", one->what, server.requests,
+                 (int)answer.outcome, (long long)took_ms, answer.problem);
 }
 
 /* A request that was sent and got no complete response may have been executed. The call returns at the deadline, or at
@@ -249,8 +249,7 @@ static void an_incomplete_response_means_outcome_unknown(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-        if (!was_received(&bad[i], bad[i].limit_ms) && !was_received(&bad[i], 10 * SHORT_MS))
-            fail_msg("a server that %s never read the request", bad[i].what);
+        check_outcome_is_unknown(&bad[i]);
 }
 
 /* Answers the first request. Resets the connection on the second, whichever connection it arrives on. */
@@ -345,8 +344,7 @@ static void a_closed_connection_is_replaced(void **state)
     fake_server_start(&server, answer_once, NULL);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(ask_one(client, server.url, "{}", LONG_MS).outcome, HTTP_ANSWERED);
-        for (int waited = 0; waited < 50; waited++) /* let the FIN arrive */
-            usleep(1000);
+        FAKE_AWAIT(server.closed == i + 1);
     }
     assert_int_equal(atomic_load(&server.requests), 3);
     http_client_free(client);
@@ -436,6 +434,7 @@ static void tls_to_a_plain_server_means_not_sent(void **state)
     (void)state;
     fake_server_start(&server, say_after_request, "HTTP/1.1 400 Bad Request\r\n\r\n");
     snprintf(url, sizeof url, "https%.60s", server.url + 4);
+    fake_clock_allow(SHORT_MS);
     answer = ask_one(client, url, "{}", SHORT_MS);
     assert_int_equal(answer.outcome, HTTP_NOT_SENT); /* no byte of the request was sent */
     assert_true(answer.tcp_accepted);                /* but a server is listening */

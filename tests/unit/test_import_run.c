@@ -264,7 +264,7 @@ static bool wait_for(void *self, struct deadline deadline)
 {
     (void)self;
     waits++;
-    fake_world_let_pass(deadline_left_ms(deadline));
+    fake_clock_advance(deadline_left_ms(deadline));
     if (on_wait != NULL)
         on_wait();
     return false;

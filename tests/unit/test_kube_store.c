@@ -131,12 +131,10 @@ static void events_are_rate_limited(void **state)
     struct kube_events events = {.client = &client, .settings = &settings};
 
     BEGIN(SAY(201, "{\"kind\":\"Event\"}"));
-    for (int i = 0; i < 3 * EVENTS_A_MINUTE; i++) {
+    for (int i = 0; i < 3 * EVENTS_A_MINUTE; i++)
         kube_event(&events, "Normal", "Left", &(struct message){.text = "it left"});
-        events.quiet_until_ms = 0; /* on a slow machine, a call may time out */
-    }
     assert_int_equal(events.count, EVENTS_A_MINUTE);
-    assert_in_range(requests(), 1, EVENTS_A_MINUTE);
+    assert_int_equal(requests(), EVENTS_A_MINUTE);
     end();
 }
 
@@ -146,8 +144,9 @@ static void an_event_waits_for_a_second_at_most(void **state)
     int64_t began_ms = monotonic_ms();
 
     BEGIN(SAY(0, ""));
+    fake_clock_allow_after(&tls.server.requests, 1, EVENT_CALL_MS);
     kube_event(&events, "Normal", "Left", &(struct message){.text = "it left"});
-    assert_in_range(monotonic_ms() - began_ms, EVENT_CALL_MS - 100, SOON_MS);
+    assert_int_equal(monotonic_ms() - began_ms, EVENT_CALL_MS);
     end();
 }
 

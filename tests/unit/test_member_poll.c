@@ -47,7 +47,7 @@ static void read_statuses(void *self, const char *const *addresses, size_t count
     }
     note_request(",");
     statuses[3].raft_applied_index += entries_per_read;
-    fake_world_let_pass(delay_ms);
+    fake_clock_advance(delay_ms);
     delay_ms = 0;
 }
 

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 #include <netinet/in.h>
 
+#include "fake_server.h"
 #include "usher/serve/listen_address.h"
 #include "usher/serve/port_holder.h"
 
@@ -36,7 +37,7 @@ static pid_t connect_in_child(uint16_t port)
 
 static void an_incoming_connection_is_detected(void **state)
 {
-    struct listen_address any = {.host = "127.0.0.1"};
+    struct listen_address address = {.host = "127.0.0.1", .port = (uint16_t)fake_refusing_port()};
     struct resolved_url resolved = {.count = 1};
     struct usher_error err;
     char url[URL_BYTES];
@@ -45,7 +46,7 @@ static void an_incoming_connection_is_detected(void **state)
     int fd;
 
     (void)state;
-    assert_true(listen_address_open(&any, &fd, &port, &err));
+    assert_true(listen_address_open(&address, &fd, &port, &err));
     snprintf(resolved.address[0], RESOLVED_ADDRESS_BYTES, "127.0.0.1:%u", (unsigned)port);
     snprintf(url, sizeof url, "http://%s", resolved.address[0]);
     assert_int_equal(port_holder_await_connection(url, &resolved, 10), TRI_UNKNOWN); /* the port is in use */
@@ -54,8 +55,7 @@ static void an_incoming_connection_is_detected(void **state)
     caller = connect_in_child(port);
     assert_int_equal(port_holder_await_connection(url, &resolved, GENEROUS_MS), TRI_YES);
     assert_int_equal(waitpid(caller, NULL, 0), caller);
-    assert_true(listen_address_open(&(struct listen_address){.host = "127.0.0.1", .port = port}, &fd, &port,
-                                    &err)); /* free again for etcd */
+    assert_true(listen_address_open(&address, &fd, &port, &err)); /* free again for etcd */
     close(fd);
 }
 

@@ -59,7 +59,7 @@ static void a_reported_status_is_kept_until_it_expires(void **state)
     publish_fill(&sidecar, &last);
     assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_SILENT);
     assert_true(last.members[1].db_size_bytes == 7 && last.members[1].db_in_use_bytes == 5);
-    fake_world_let_pass(LONG_MS);
+    fake_clock_advance(LONG_MS);
     publish_fill(&sidecar, &last);
     assert_health(MEMBER_HEALTHY, MEMBER_HEALTH_UNKNOWN, MEMBER_HEALTH_UNKNOWN);
     assert_string_equal(last.members[1].version, "3.6.17");
@@ -78,7 +78,7 @@ static void a_poll_that_cannot_reach_a_member_keeps_its_traffic(void **state)
     sidecar.usher.view.endpoints[2].member = (struct member_id){0};
     publish_fill(&sidecar, &last);
     assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_HEALTHY);
-    fake_world_let_pass(LONG_MS); /* without another survey */
+    fake_clock_advance(LONG_MS); /* without another survey */
     publish_fill(&sidecar, &last);
     publish_fill(&sidecar, &last);
     assert_health(MEMBER_HEALTHY, MEMBER_HEALTHY, MEMBER_SILENT);
@@ -203,6 +203,5 @@ int main(void)
                                               TEST(only_one_space_warning_is_published),
                                               TEST(an_etcd_that_does_not_run_is_not_a_lost_quorum),
                                               TEST(a_member_of_a_replaced_cluster_is_not_ready)};
-    fake_world_stop_clock();
     return cmocka_run_group_tests_name("publish_members", tests, NULL, NULL);
 }

@@ -22,6 +22,8 @@
 #include "scratch.h"
 #include "usher/etcd/reach.h"
 
+static atomic_bool name_server_responds;
+
 /* Resolves this test's host names. Numeric addresses go to the real resolver. */
 int getaddrinfo(const char *node, const char *service, const struct addrinfo *hints, struct addrinfo **out)
 {
@@ -32,7 +34,7 @@ int getaddrinfo(const char *node, const char *service, const struct addrinfo *hi
     if (hints != NULL && (hints->ai_flags & AI_NUMERICHOST) != 0)
         return real(node, service, hints, out);
     if (strcmp(node, "slow.test") == 0)
-        usleep(1500 * 1000);
+        FAKE_AWAIT(name_server_responds);
     if (strcmp(node, "two.test") != 0)
         return strcmp(node, "none.test") == 0 ? EAI_NONAME : EAI_AGAIN;
     status = real("127.0.0.2", service, hints, out);
@@ -60,6 +62,7 @@ static void accepted_refused_and_timed_out_are_distinguished(void **state)
     assert_int_equal(reach_one(server.url, LONG_MS), REACH_ACCEPTS);
     assert_int_equal(reach_one(slash, LONG_MS), REACH_ACCEPTS);
     assert_int_equal(reach_one(refusing, LONG_MS), REACH_REFUSED);
+    fake_clock_allow(SHORT_MS);
     assert_int_equal(reach_one(hole_url, SHORT_MS), REACH_TIMEOUT);
     fake_server_stop(&server);
     close(hole);
@@ -72,19 +75,20 @@ static void host_names_are_resolved(void **state)
 {
     struct fake_server server;
     char url[64];
-    int64_t began_ms;
 
     (void)state;
     fake_server_start(&server, say_and_stay, "");
     snprintf(url, sizeof url, "http://two.test%.20s", strrchr(server.url, ':'));
     assert_int_equal(reach_one(url, LONG_MS), REACH_ACCEPTS); /* 127.0.0.2 refuses */
-    fake_server_stop(&server);
+    fake_server_stop_listening(&server);
     assert_int_equal(reach_one(url, LONG_MS), REACH_REFUSED);
+    fake_server_stop(&server);
     assert_int_equal(reach_one("http://none.test:1", LONG_MS), REACH_NO_NAME);
     assert_int_equal(reach_one("http://fails.test:1", LONG_MS), REACH_UNKNOWN);
-    began_ms = monotonic_ms();
+    fake_clock_allow(SHORT_MS);
     assert_int_equal(reach_one("http://slow.test:1", SHORT_MS), REACH_UNKNOWN);
-    assert_true(monotonic_ms() - began_ms < 1400);
+    fake_clock_allow(0);
+    name_server_responds = true;
 }
 
 /* A peer port that requires a client certificate counts as reachable: the probe makes no handshake and sends nothing.
@@ -148,8 +152,9 @@ static void urls_are_probed_in_parallel(void **state)
     snprintf(refusing, sizeof refusing, "http://127.0.0.1:%d", fake_refusing_port());
     for (size_t i = 0; i <= REACH_URLS_MAX; i++)
         urls[i] = i % 2 == 0 ? refusing : hole_url;
+    fake_clock_allow(SHORT_MS);
     etcd_reach(urls, REACH_URLS_MAX + 1, deadline_in_ms(SHORT_MS), reach);
-    assert_true(monotonic_ms() - began_ms < SOON_MS);
+    assert_int_equal(monotonic_ms() - began_ms, SHORT_MS);
     for (size_t i = 0; i < REACH_URLS_MAX; i++)
         assert_int_equal(reach[i], i % 2 == 0 ? REACH_REFUSED : REACH_TIMEOUT);
     assert_int_equal(reach[REACH_URLS_MAX], REACH_UNKNOWN);

@@ -96,13 +96,15 @@ static void refused_and_unresponsive_are_distinguished(void **state)
 
     (void)state;
     snprintf(refusing, sizeof refusing, "http://127.0.0.1:%d", fake_refusing_port());
-    assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(500), &view, NULL));
+    fake_clock_allow(SHORT_MS);
+    assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(SHORT_MS), &view, NULL));
     assert_int_equal(view.live, LIVE_UNREACHABLE);
     assert_int_equal(view.endpoints[0].reach, REACH_REFUSED);
     assert_int_equal(view.endpoints[1].reach, REACH_TIMEOUT);
     fake_server_start(&silent, say_and_stay, "");
     request.addresses[0].text = silent.url;
-    assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(500), &view, NULL));
+    fake_clock_allow(SHORT_MS);
+    assert_true(real.world.etcd.poll(real.world.self, &request, deadline_in_ms(SHORT_MS), &view, NULL));
     assert_int_equal(view.endpoints[0].state, ENDPOINT_NO_QUORUM);
     assert_int_equal(view.endpoints[0].reach, REACH_ACCEPTS);
     fake_server_stop(&silent);

@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "fake_clock.h"
 #include "scratch.h"
 #include "usher/record/record_file.h"
 #include "usher/record/record_json.h"
@@ -229,8 +230,10 @@ static void waiting_for_the_lock_ends_at_the_deadline(void **state)
 
     assert_true(lock >= 0 && flock(lock, LOCK_EX) == 0);
     assert_true(record_file_read(path, deadline_in_ms(GENEROUS_MS), &record, &err));
+    fake_clock_allow(GENEROUS_MS);
     assert_false(record_file_swap(path, &record, deadline_in_ms(50), &is_conflict, &err));
-    assert_true(monotonic_ms() - before_ms >= 50);
+    fake_clock_allow(0);
+    assert_in_range(monotonic_ms() - before_ms, 50, 100);
     assert_false(is_conflict);
     assert_non_null(strstr(err.text, "cannot lock"));
     assert_false(scratch_exists(path));

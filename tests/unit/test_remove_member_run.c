@@ -95,7 +95,7 @@ static void move_for_real(void *self, const char *address, struct member_id to, 
 static bool wait_for(void *self, struct deadline deadline)
 {
     (void)self;
-    fake_world_let_pass(deadline_left_ms(deadline));
+    fake_clock_advance(deadline_left_ms(deadline));
     return false;
 }
 

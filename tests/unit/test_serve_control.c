@@ -141,7 +141,10 @@ static void a_sidecar_exit_is_reported(void **state)
     assert_int_equal(call.verdict.exit, USHER_EXIT_FAILED);
     assert_non_null(strstr(bounded_text_c(&call.text), "the sidecar is exiting"));
     bounded_text_done(&call.text);
-    call_now(&call, bench->plan_dir, CONTROL_LEAVE_ADMIN); /* no verdict arrives within 200 ms */
+    start_call(&call, bench->plan_dir, CONTROL_LEAVE_ADMIN, GENEROUS_MS);
+    (void)serve_bench_await_asked(bench);
+    fake_clock_advance(200); /* without a verdict */
+    finish_call(&call);
     assert_true(call.is_answered);
     assert_int_equal(call.verdict.exit, USHER_EXIT_TIMEOUT);
     assert_non_null(strstr(bounded_text_c(&call.text), "timed out"));
@@ -177,10 +180,18 @@ static int connect_to(const char *plan_dir)
     return fd;
 }
 
+static bool status_is_answered(const char *plan_dir)
+{
+    struct call call;
+
+    call_now(&call, plan_dir, CONTROL_STATUS);
+    bounded_text_done(&call.text);
+    return call.is_answered;
+}
+
 static void misbehaving_clients_do_no_harm(void **state)
 {
     struct serve_bench *bench = *state;
-    struct call call;
     char text[4096], longest[CONTROL_REQUEST_BYTES + 1];
     int held[CONTROL_CLIENTS_MAX], fd;
 
@@ -207,12 +218,7 @@ static void misbehaving_clients_do_no_harm(void **state)
     for (size_t i = 0; i < CONTROL_CLIENTS_MAX; i++)
         close(held[i]);
     /* The connections are released, but a new client may still find the server full for a moment. */
-    struct deadline deadline = deadline_in_ms(GENEROUS_MS);
-    do {
-        call_now(&call, bench->plan_dir, CONTROL_STATUS);
-        bounded_text_done(&call.text);
-        assert_false(deadline_is_over(deadline));
-    } while (!call.is_answered);
+    FAKE_AWAIT(status_is_answered(bench->plan_dir));
 }
 
 /* A client that disconnects does not cancel its request, and other waiting clients still get the verdict. */
@@ -286,6 +292,7 @@ static void an_unanswered_call_times_out(void **state)
     struct call call;
     int listening = listen_in(*state);
 
+    fake_clock_allow(100);
     start_call(&call, *state, CONTROL_LEAVE_ADMIN,
                100); /* the kernel queues the connection, but it is never accepted */
     finish_call(&call);

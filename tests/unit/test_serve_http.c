@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -230,10 +229,14 @@ static void prestop_hangs_while_probes_answer(void **state)
 static void prestop_times_out_without_a_verdict(void **state)
 {
     struct serve_bench *bench = *state;
+    struct caller *caller;
 
     serve_bench_restart(bench, 300);
-    http_get(bench, "/prestop", &reply);
-    assert_reply("/prestop", 503, TEXT, "timed out");
+    caller = start_prestop(bench);
+    (void)serve_bench_await_asked(bench);
+    http_get(bench, "/version", &reply); /* the server has one thread, so it has now started the timeout */
+    fake_clock_advance(300);
+    end_prestop(caller, 503, "timed out");
     assert_non_null(strstr(reply.body, "check /status"));
 }
 
@@ -326,9 +329,8 @@ static void slow_clients_are_cut_off(void **state)
     _Static_assert((int)SLOW < (int)HTTP_CROWDED_AT, "no connection is evicted");
     _Static_assert((int)EACH < (int)HTTP_PER_ADDRESS_MAX, "no address is refused");
     static const char request[] = "GET /livez HTTP/1.1\r\nHost: x\r\nX-Slow: ";
-    const struct timespec pause = {.tv_nsec = 50 * 1000 * 1000};
     struct serve_bench *bench = *state;
-    struct deadline deadline = deadline_in_ms(GENEROUS_MS);
+    int64_t began_ms = monotonic_ms();
     int held[SLOW];
     size_t cut = 0;
     unsigned long counted = 0;
@@ -339,22 +341,21 @@ static void slow_clients_are_cut_off(void **state)
     for (size_t pass = 0; cut < SLOW; pass++) {
         const char byte[2] = {pass < sizeof request - 1 ? request[pass] : 'x', '\0'};
         char text[4096];
-        assert_false(deadline_is_over(deadline));
+        assert_true(monotonic_ms() - began_ms < 2 * HTTP_REQUEST_MS);
         for (size_t i = 0; i < SLOW; i++) {
             if (held[i] < 0)
                 continue;
             raw_send(held[i], byte);
             if (recv(held[i], text, sizeof text, MSG_DONTWAIT) != 0)
                 continue;
+            assert_true(monotonic_ms() - began_ms >= HTTP_REQUEST_MS);
             close(held[i]);
             held[i] = -1;
             cut++;
         }
-        if (pass % 10 == 0) { /* other clients are served meanwhile */
-            http_get_well(bench, "/readyz", &reply);
-            assert_reply("/readyz", 200, TEXT, "ok\n");
-        }
-        nanosleep(&pause, NULL);
+        http_get_well(bench, "/readyz", &reply); /* other clients are served meanwhile */
+        assert_reply("/readyz", 200, TEXT, "ok\n");
+        fake_clock_advance(500);
     }
     http_get(bench, "/metrics", &reply);
     counter = strstr(reply.body, "\netcd_usher_http_cut_off_total ");

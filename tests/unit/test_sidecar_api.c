@@ -469,6 +469,5 @@ int main(void)
         TEST(a_refused_pod_does_not_flood_the_api),
         TEST(a_member_with_data_starts_within_three_seconds),
     };
-    fake_world_stop_clock();
     return cmocka_run_group_tests_name("sidecar_api", tests, NULL, NULL);
 }

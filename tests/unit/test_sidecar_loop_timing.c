@@ -52,7 +52,7 @@ static bool stops_after_some_iterations(void *self)
 static bool wait_whole(void *self, struct deadline deadline)
 {
     (void)self;
-    fake_world_let_pass(deadline_left_ms(deadline));
+    fake_clock_advance(deadline_left_ms(deadline));
     return false;
 }
 
@@ -263,6 +263,5 @@ int main(void)
                                               TEST(a_blocked_task_does_not_delay_the_latest_read),
                                               TEST(a_learner_is_promoted_after_one_full_poll),
                                               TEST(a_restart_is_quick_if_nothing_depends_on_etcds_exit)};
-    fake_world_stop_clock();
     return cmocka_run_group_tests_name("sidecar_loop_timing", tests, NULL, NULL);
 }

@@ -28,7 +28,7 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     (void)self, (void)addresses, (void)count, (void)out_statuses;
     *out_known = etcd == RESPONDS;
     if (etcd == UNRESPONSIVE)
-        fake_world_let_pass(deadline_left_ms(deadline) + 1);
+        fake_clock_advance(deadline_left_ms(deadline) + 1);
 }
 
 /* An unresponsive learner that is listed in its own database, under a launcher that can restart it. */

@@ -89,7 +89,7 @@ static void a_running_member_warns_once_stays_and_recovers(void **state)
     assert_non_null(strstr(sidecar.last.message.text, "{owner: prod/cm1}"));
     sidecar.iteration.asked = LEAVE_NOT_ASKED;
     snprintf(fake.record.ownership.owner, OWNER_BYTES, "prod/cm1");
-    fake_world_let_pass(5000);
+    fake_clock_advance(5000);
     fake_world_take(&sidecar, &task_owner);
     assert_true(record_owner_may_act(&sidecar.usher.record));
     assert_int_not_equal(sidecar.last.reason, REASON_FOREIGN_RECORD);
@@ -104,11 +104,11 @@ static void a_new_stateful_set_uid_reaches_the_record(void **state)
     assert_int_equal(sidecar.iteration.record_again_at_ms, 0);
     observe_record(&sidecar.usher);
     assert_string_equal(sidecar.usher.record.ownership.owner, "prod/cm1/set1");
-    fake_world_let_pass(4 * 60 * 1000LL);
+    fake_clock_advance(4 * 60 * 1000LL);
     fake_world_take(&sidecar, &task_owner);
     assert_int_equal(fake.set_reads, 1);
     sidecar.iteration.record_again_at_ms = INT64_MAX;
-    fake_world_let_pass(60 * 1000LL);
+    fake_clock_advance(60 * 1000LL);
     fake_world_take(&sidecar, &task_owner);
     assert_true(fake.set_reads == 2 && sidecar.iteration.record_again_at_ms == INT64_MAX);
 }

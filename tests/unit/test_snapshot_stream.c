@@ -252,12 +252,18 @@ static int tear_down(void **state)
 
 static bool fetch_snapshot(struct bench *bench, const struct snapshot_limits *limits, struct usher_error *err)
 {
-    int64_t began_ms = monotonic_ms();
-    bool is_done = etcd_client_snapshot(&bench->client, bench->server.url, &sink, limits, err);
+    return etcd_client_snapshot(&bench->client, bench->server.url, &sink, limits, err);
+}
 
-    if (monotonic_ms() - began_ms > SOON_MS)
-        fail_msg("it took the whole time: %s", err->text);
-    return is_done;
+/* Expects a failure within a second of the moment at which the server falls silent. */
+static void assert_fails_in_silence(struct bench *bench, const struct snapshot_limits *limits, const char *cause)
+{
+    struct usher_error err = {0};
+
+    fake_clock_allow_after(&bench->server.silences, bench->server.silences + 1, 1000);
+    assert_false(fetch_snapshot(bench, limits, &err));
+    fake_clock_allow(0);
+    assert_non_null(strstr(err.text, cause));
 }
 
 static void a_complete_snapshot_is_received(void **state)
@@ -310,12 +316,9 @@ static void each_interruption_is_reported(void **state)
     assert_false(fetch_snapshot(bench, &patient, &err));
     assert_non_null(strstr(err.text, "interrupted after"));
     bench->stays = true;
-    assert_false(fetch_snapshot(bench, &silent, &err));
-    assert_non_null(strstr(err.text, "stalled"));
-    assert_false(fetch_snapshot(bench, &canceled, &err));
-    assert_non_null(strstr(err.text, "canceled"));
-    assert_false(fetch_snapshot(bench, &short_of_time, &err));
-    assert_non_null(strstr(err.text, "timed out"));
+    assert_fails_in_silence(bench, &short_of_time, "timed out");
+    assert_fails_in_silence(bench, &silent, "stalled");
+    assert_fails_in_silence(bench, &canceled, "canceled");
     bench->sends = strlen(text);
     received.full_after = received.length = DATABASE_BYTES / 2;
     assert_false(fetch_snapshot(bench, &patient, &err)); /* at once, although the server would continue */

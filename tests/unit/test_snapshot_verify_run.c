@@ -44,7 +44,7 @@ static size_t record_query(const char *address)
 static bool wait_for(void *self, struct deadline deadline)
 {
     (void)self;
-    fake_world_let_pass(deadline_left_ms(deadline));
+    fake_clock_advance(deadline_left_ms(deadline));
     return false;
 }
 

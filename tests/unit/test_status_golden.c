@@ -16,7 +16,7 @@
 #include "serve_bench.h"
 #include "usher/status/publish.h"
 
-enum { NOW_S = 1800000000, GOLDEN_BYTES = 128 * 1024 };
+enum { GOLDEN_BYTES = 128 * 1024 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
@@ -25,9 +25,7 @@ static struct http_reply reply;
 static int64_t now_ms;
 static bool updates;
 
-/* These two replace libc's, so that the age of a snapshot and the free space are reproducible. */
-time_t time(time_t *out) { return out != NULL ? (*out = NOW_S) : NOW_S; }
-
+/* Replaces libc's, so that the free space is reproducible. */
 int statvfs(const char *restrict path, struct statvfs *restrict out)
 {
     (void)path;
@@ -182,7 +180,8 @@ static void disks(void)
 
 static void backups(void)
 {
-    static const struct taken_snapshot last = {NOW_S - 600, 4711, 8123456, {FAKE_CLUSTER}, {2}, "ab", "s3://b/x.db"};
+    static const struct taken_snapshot last = {FAKE_NOW_S - 600, 4711, 8123456, {FAKE_CLUSTER}, {2}, "ab",
+                                               "s3://b/x.db"};
 
     fake.settings.snapshot_every_ms = 3600 * 1000;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "s3://b");
@@ -194,7 +193,7 @@ static void backups(void)
     sidecar.report.status.volume_is_writable = sidecar.report.status.auth_is_enabled = TRI_YES;
     sidecar.report.status.alarms.is_known = true;
     sidecar.report.status.disk = (struct disk_report){DISK_OK, 2500, 9000, false};
-    sidecar.report.status.certificate_until_s = NOW_S + 9000000;
+    sidecar.report.status.certificate_until_s = FAKE_NOW_S + 9000000;
     sidecar.report.status.peer_certificate_is_untrusted = TRI_NO;
 }
 
@@ -336,7 +335,6 @@ int main(int argc, char *argv[])
         cmocka_unit_test_setup_teardown(every_state_matches_its_golden_file, serve_bench_start, serve_bench_stop)};
 
     updates = argc > 1 && strcmp(argv[1], "--update") == 0;
-    fake_world_stop_clock();
     now_ms = monotonic_ms();
     return cmocka_run_group_tests_name("status_golden", tests, NULL, NULL);
 }
