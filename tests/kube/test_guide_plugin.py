@@ -30,13 +30,14 @@ class Person:
         shutil.copytree(ROOT / "plugin", folder / "bin")
         self.env["PATH"] = f"{folder / 'bin'}:{self.env['PATH']}"
 
-    def types(self, *words, killed_after=None, killed_when=None, answers="", stderr=subprocess.STDOUT):
-        """(exit status, what was said); None where it was killed: after some seconds, or when something has come."""
+    def types(self, *words, killed_after=None, killed_when=None, killed_on=None, answers="", stderr=subprocess.STDOUT):
+        """(exit status, what was said); None where it was killed: after some seconds, when something has come, or on a text in its output."""
         popen = subprocess.Popen(["kubectl", "usher", *words], cwd=self.folder, env=self.env, text=True, stdin=subprocess.PIPE,
                                  stdout=subprocess.PIPE, stderr=stderr, start_new_session=True)
         try:
+            killed_when = killed_when if killed_on is None else lambda: killed_on.encode() in output_so_far(popen)
             if killed_when is not None:
-                wait_until(lambda: killed_when() or popen.poll() is not None, "the moment to kill it", 180)
+                wait_until(lambda: killed_when() or popen.poll() is not None, "the moment to kill it", 300)
             said, _ = popen.communicate(answers, timeout=0.1 if killed_when is not None else killed_after or 600)
             code = popen.returncode
         except subprocess.TimeoutExpired:
@@ -47,6 +48,13 @@ class Person:
         if code is None and killed_after is None and killed_when is None:
             raise WaitExpired(f"kubectl usher {' '.join(words)} did not exit")
         return code, said
+
+
+def output_so_far(popen):
+    try:
+        return popen.communicate(timeout=1)[0].encode()
+    except subprocess.TimeoutExpired as running:
+        return running.output or b""
 
 
 @pytest.fixture(scope="module")
@@ -176,7 +184,7 @@ def test_the_old_side_has_new_addresses(sides):
     uid = east.uid("etcd-2")
     prepare_east(person, west, east, "--set", "replicaCount=3")
     east.lab.wait(lambda: "etcd-2" in east.ready() and east.uid("etcd-2") != uid, "one pod knows them", 180)
-    _, said = person.types(*move, "--clients=moved", killed_after=240)  # it would wait for ever
+    _, said = person.types(*move, "--clients=moved", killed_on="kubectl usher hosts --from west --to east")  # it would wait for ever
     members = {int(member["ID"]) for member in east.members()}
     assert {west.member_id(pod) for pod in west.ready()} <= members, said
     assert "kubectl usher hosts --from west --to east" in said, said
