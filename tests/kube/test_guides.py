@@ -1,4 +1,5 @@
 """The guides for one cluster, typed as they stand: the pages on operations, docs/kubernetes.md, docs/drop-in.md and the READMEs."""
+import contextlib
 import json
 import re
 import sys
@@ -9,8 +10,9 @@ import pytest
 import yaml
 from certificates import Authority
 from lab import tools_image
-from release import ROOT, Release, call, client, encode
+from release import CHART, ROOT, Release, call, client, encode
 from restores import advice_in, lose_volumes, volume_of
+from shared_release import SharedRelease
 
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
@@ -43,6 +45,37 @@ def install(walk, release, replicas=3, **values):
     flags = [part for key, value in {"replicaCount": replicas, **values}.items() for part in ("--set", f"{key.replace('__', '.')}={value}")]
     release.lab.helm("install", "etcd", walk.folder / "charts/etcd", "-n", release.namespace, *flags)
     return release.wait_ready(replicas)
+
+
+def install_chart(release, *flags):
+    """The default chart, as `install` has it."""
+    release.plain = True
+    release.lab.helm("install", "etcd", CHART, "-n", release.namespace, *flags)
+    release.wait_ready(3)
+
+
+@pytest.fixture(scope="module")
+def shared_default(town):
+    with contextlib.closing(SharedRelease(town, install_chart)) as shared:
+        yield shared
+
+
+@pytest.fixture
+def default_release(shared_default, request):
+    yield from shared_default.lend(request)
+
+
+@pytest.fixture(scope="module")
+def shared_refusing(town):
+    refusing = "--set=usher.lostData=refuse,usher.staleData=refuse"
+    with contextlib.closing(SharedRelease(town, lambda release: install_chart(release, refusing))) as shared:
+        yield shared
+
+
+@pytest.fixture
+def refusing_release(shared_refusing, request):
+    """Its agents need a permit to replace a lost member, and to archive a removed member's data."""
+    yield from shared_refusing.lend(request)
 
 
 def archives(release, pod):
@@ -126,9 +159,9 @@ def test_looking_and_alerts(follow):
 
 
 @pytest.mark.slow
-def test_scale_restart_and_defragment(follow):
-    walk, release = follow("docs/scaling.md")
-    members = install(walk, release).ids()
+def test_scale_restart_and_defragment(follow, default_release):
+    walk, release = follow("docs/scaling.md", default_release.namespace)
+    members = release.ids()
     walk.run("Scale up or down / Scale up")
     release.check(5)
     walk.run("Scale up or down / Scale down")
@@ -155,9 +188,9 @@ def lose_unproven(release):
     wait_for_reason(release, "etcd-2", "lost-refused")
 
 
-def test_permit_replace(follow):
-    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
-    before = install(walk, release, usher__lostData="refuse").ids()
+def test_permit_replace(follow, refusing_release):
+    walk, release = follow(TROUBLESHOOTING, refusing_release.namespace, POD="etcd-2")
+    before = release.ids()
     lose_unproven(release)
     walk.run("Permits / replace", MEMBER_ID=named(walk, "replace"))
     release.check(3)
@@ -179,10 +212,9 @@ def test_ordered_ready(follow):
 
 
 @pytest.mark.slow
-def test_permit_archive(follow):
+def test_permit_archive(follow, refusing_release):
     """Somebody removed the member, and the chart was told to ask before its data is moved aside."""
-    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
-    install(walk, release, usher__staleData="refuse")
+    walk, release = follow(TROUBLESHOOTING, refusing_release.namespace, POD="etcd-2")
     old = remove_member(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "pod-was-removed")
     end_pod(release, "etcd-2")
@@ -195,10 +227,9 @@ def test_permit_archive(follow):
 
 
 @pytest.mark.slow
-def test_permit_archive_unreadable(follow):
+def test_permit_archive_unreadable(follow, default_release):
     """The head of the WAL is overwritten."""
-    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
-    install(walk, release)
+    walk, release = follow(TROUBLESHOOTING, default_release.namespace, POD="etcd-2")
     for wal in volume_of(release, "etcd-2").rglob("*.wal"):
         with open(wal, "r+b") as file:
             file.write(b"\xff" * 512)
@@ -234,10 +265,9 @@ def test_permit_drop(follow):
 
 
 @pytest.mark.slow
-def test_permit_start(follow):
+def test_permit_start(follow, default_release):
     """The notes beside the data say that the volume was another pod's: a person knows better."""
-    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
-    install(walk, release)
+    walk, release = follow(TROUBLESHOOTING, default_release.namespace, POD="etcd-2")
     before = release.ids()
     release.scale(0)
     notes = volume_of(release, "etcd-2") / "usher.json"
@@ -251,10 +281,9 @@ def test_permit_start(follow):
 
 
 @pytest.mark.slow
-def test_permit_forget_a_cluster(follow):
+def test_permit_forget_a_cluster(follow, default_release):
     """All volumes are gone; the set record still knows the cluster, so nobody founds another one until a person says so."""
-    walk, release = follow(TROUBLESHOOTING, POD="etcd-0")
-    install(walk, release)
+    walk, release = follow(TROUBLESHOOTING, default_release.namespace, POD="etcd-0")
     old = release.record()["data"]["cluster-id"]
     release.scale(0)
     release.kubectl("delete", "pvc", "--all")

@@ -1,8 +1,11 @@
 """What happens to pods, volumes and containers in a cluster's life, in each shape that the chart knows."""
+import contextlib
+
 import pytest
 from certificates import Authority
 from lab import Lab
 from release import Release, assert_no_outage, claims, client
+from shared_release import SharedRelease
 
 pytestmark = pytest.mark.slow
 
@@ -10,6 +13,17 @@ pytestmark = pytest.mark.slow
 @pytest.fixture
 def release(lab, namespace):
     return Release(lab, namespace)
+
+
+@pytest.fixture(scope="module")
+def shared(lab):
+    with contextlib.closing(SharedRelease(lab)) as shared:
+        yield shared
+
+
+@pytest.fixture
+def reused(shared, request):
+    yield from shared.lend(request)
 
 
 @pytest.fixture(scope="module")
@@ -49,9 +63,9 @@ def test_a_life_in_each_shape(release, shape):
     release.check(1, writer)
 
 
-def test_a_deleted_pod_keeps_its_seat(release):
+def test_a_deleted_pod_keeps_its_seat(reused):
     """Deleted with its grace, and by force, and all at once: the same members come back."""
-    release.install(3)
+    release = reused
     writer = release.write()
     before = release.ids()
     release.delete_pod("etcd-2")
@@ -60,13 +74,13 @@ def test_a_deleted_pod_keeps_its_seat(release):
     assert release.ids() == before
     release.delete_pods()
     release.check(3, writer)
-    assert release.ids() == before and not release.events("Left") and not release.events("LearnerAdded")[2:]
+    assert release.ids() == before and not release.events("Left") and not release.events("LearnerAdded")
 
 
-def test_a_lost_volume(release):
+def test_a_lost_volume(reused):
     """Pod and claim are deleted: the old member is removed by the new pod, which joins under an ID of its own."""
     pod = "etcd-0"
-    release.install(3)
+    release = reused
     writer = release.write()
     before = release.ids()
     release.lose_volume(pod)
@@ -78,23 +92,9 @@ def test_a_lost_volume(release):
     assert not release.events("Left")
 
 
-def test_an_empty_dir_is_rolled(release):
-    """Without persistence each pod that goes takes its data along: it leaves, and its successor joins anew."""
-    release.install(3, **{"persistence.enabled": "false"})
-    writer = release.write()
-    before = release.ids()
-    release.roll()
-    after = release.ids()
-    assert not set(before.values()) & set(after.values())
-    release.delete_pod("etcd-0")
-    release.check(3, writer)
-    assert release.ids()["etcd-0"] not in (before["etcd-0"], after["etcd-0"])
-    assert len(release.events("Left")) == 4 and not claims(release)
-
-
-def test_three_one_three_at_once(release):
+def test_three_one_three_at_once(reused):
     """Whatever the hooks see, the end is three members and nothing lost."""
-    release.install(3)
+    release = reused
     writer = release.write()
     release.scale(1, wait=False)
     release.scale(3, wait=False)
@@ -112,8 +112,8 @@ def test_three_one_three_at_once(release):
     release.check(3, writer)
 
 
-def test_both_containers_of_all_pods_are_killed(release):
-    release.install(3)
+def test_both_containers_of_all_pods_are_killed(reused):
+    release = reused
     writer = release.write()
     release.lab.wait(lambda: len(writer.acknowledged) > 50, "some writes")
     before = release.ids()
@@ -123,6 +123,18 @@ def test_both_containers_of_all_pods_are_killed(release):
     release.lab.wait(lambda: min(release.restarts(pod, name) for pod in before for name in ("usher", "etcd")) >= 1, "all start again", 180)
     release.check(3, writer)
     assert release.ids() == before and not release.events("Left")
+
+
+def test_a_liveness_restart_of_the_usher(reused):
+    """A usher that hangs is started again; etcd and its seat are not touched."""
+    release = reused
+    writer = release.write()
+    before = release.ids()
+    release.signal("etcd-2", "usher", "SIGSTOP")
+    release.lab.wait(lambda: release.restarts("etcd-2", "usher") >= 1, "the usher is started again", 240)
+    release.check(3, writer)
+    assert release.ids() == before and not release.events("Left")
+    assert release.restarts("etcd-2", "etcd") == 0
 
 
 def test_a_liveness_restart_of_etcd(release):
@@ -140,16 +152,18 @@ def test_a_liveness_restart_of_etcd(release):
     assert release.restarts("etcd-1", "usher") == 0
 
 
-def test_a_liveness_restart_of_the_usher(release):
-    """A usher that hangs is started again; etcd and its seat are not touched."""
-    release.install(3)
+def test_an_empty_dir_is_rolled(release):
+    """Without persistence each pod that goes takes its data along: it leaves, and its successor joins anew."""
+    release.install(3, **{"persistence.enabled": "false"})
     writer = release.write()
     before = release.ids()
-    release.signal("etcd-2", "usher", "SIGSTOP")
-    release.lab.wait(lambda: release.restarts("etcd-2", "usher") >= 1, "the usher is started again", 240)
+    release.roll()
+    after = release.ids()
+    assert not set(before.values()) & set(after.values())
+    release.delete_pod("etcd-0")
     release.check(3, writer)
-    assert release.ids() == before and not release.events("Left")
-    assert release.restarts("etcd-2", "etcd") == 0
+    assert release.ids()["etcd-0"] not in (before["etcd-0"], after["etcd-0"])
+    assert len(release.events("Left")) == 4 and not claims(release)
 
 
 def test_a_node_is_drained(three_nodes):

@@ -1,6 +1,7 @@
 """The Role of the chart as the only right: what the usher calls is allowed, its neighbours are not, and the API server's own log says how
 often it calls at all."""
 import collections
+import contextlib
 import datetime
 import http.client
 import json
@@ -8,12 +9,13 @@ import ssl
 
 import pytest
 from lab import Lab
-from release import Release
+from shared_release import SharedRelease
 
 pytestmark = pytest.mark.slow
 POLICY = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
     {"level": "Metadata", "userGroups": ["system:serviceaccounts"]}, {"level": "None"}]}
 IDLE_S = 60
+POD_UID = "authentication.kubernetes.io/pod-uid"  # the token that a test creates is bound to no pod
 
 
 class AuditedLab(Lab):
@@ -28,7 +30,7 @@ class AuditedLab(Lab):
         """What the pods of the release asked for, in order."""
         user = f"system:serviceaccount:{release.namespace}:{release.name}"
         events = [json.loads(line) for line in self.log.read_text().splitlines()]
-        return [event for event in events if event["user"]["username"] == user]
+        return [event for event in events if event["user"]["username"] == user and POD_UID in event["user"].get("extra", {})]
 
 
 @pytest.fixture(scope="module")
@@ -39,13 +41,15 @@ def audited(tmp_path_factory):
         yield lab
 
 
+@pytest.fixture(scope="module")
+def shared(audited):
+    with contextlib.closing(SharedRelease(audited)) as shared:
+        yield shared
+
+
 @pytest.fixture
-def release(audited, request):
-    """A cluster of three in a namespace of its own."""
-    name = request.node.name.replace("_", "-")[:40].strip("-")
-    audited.kubectl("create", "namespace", name)
-    yield Release(audited, name).install(3)
-    audited.kubectl("delete", "namespace", name, "--wait=false")
+def release(shared, request):
+    yield from shared.lend(request)
 
 
 def asker(release):
@@ -123,7 +127,7 @@ def test_how_often_it_calls(audited, release):
     before = len(audited.calls(release))
     audited.wait(lambda: quiet_since(audited, release) > 10, "the calls of the start have ended", 120)
     settled = len(audited.calls(release))
-    release.stays(lambda: True, "idle", IDLE_S)
+    audited.wait(lambda: quiet_since(audited, release) > IDLE_S or audited.calls(release)[settled:], "a call, or the end of the idle time", 2 * IDLE_S, 1)
     during = [what(event) for event in audited.calls(release)[settled:]]
     print(f"{before} calls until ready, {settled - before} soon after, {len(during)} in {IDLE_S} s of rest")
     assert not during, during
@@ -133,7 +137,7 @@ def test_how_often_it_calls(audited, release):
     audited.wait(lambda: quiet_since(audited, release) > 10, "the calls have ended", 120)
     lives = collections.defaultdict(list)
     for event in audited.calls(release):
-        lives[event["user"]["extra"]["authentication.kubernetes.io/pod-uid"][0]].append(event)
+        lives[event["user"]["extra"][POD_UID][0]].append(event)
     for uid, events in lives.items():
         counted = collections.Counter(what(event) for event in events)
         print(f"{uids.get(uid, 'another')}: {len(events)} calls: " + ", ".join(f"{count} x {' '.join(call)}" for call, count in counted.items()))
@@ -147,6 +151,7 @@ def test_how_often_it_calls(audited, release):
     whole = next(events for uid, events in lives.items() if uids.get(uid) == "etcd-2")
     assert any(what(event)[1] == "statefulsets" for event in whole) and len(whole) <= 30
     release.check(2)
+    release.scale(3)
 
 
 def quiet_since(audited, release):

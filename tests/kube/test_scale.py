@@ -1,11 +1,25 @@
 """Installing, scaling, rolling, pausing: what people do with kubectl and helm, on a real cluster."""
+import contextlib
+
 import pytest
 from release import Release
+from shared_release import SharedRelease
 
 
 @pytest.fixture
 def release(lab, namespace):
     return Release(lab, namespace)
+
+
+@pytest.fixture(scope="module")
+def shared(lab):
+    with contextlib.closing(SharedRelease(lab)) as shared:
+        yield shared
+
+
+@pytest.fixture
+def reused(shared, request):
+    yield from shared.lend(request)
 
 
 def test_install_and_scale(release):
@@ -29,9 +43,9 @@ def test_install_and_scale(release):
     assert not release.events("FailedPreStopHook") and not release.events("FailedKillPod")
 
 
-def test_roll(release):
+def test_roll(reused):
     """A rolling restart: the same members come back, nobody leaves."""
-    release.install(3)
+    release = reused
     before = {pod: (release.member_id(pod), release.uid(pod)) for pod in release.pods()}
     writer = release.write()
     release.kubectl("rollout", "restart", "statefulset/etcd")
@@ -42,9 +56,9 @@ def test_roll(release):
     assert not release.events("Left")
 
 
-def test_pause(release):
+def test_pause(reused):
     """Replicas 0 and back: everybody keeps the seat and the data."""
-    release.install(3)
+    release = reused
     writer = release.write()
     release.lab.wait(lambda: len(writer.acknowledged) > 50, "some writes")
     before = {pod: release.member_id(pod) for pod in release.pods()}
