@@ -48,6 +48,7 @@ def release(lab, namespace):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_the_api_server_is_away(alone):
     """For minutes: nobody restarts, readiness stays, clients write. A container that dies meanwhile starts again without it."""
     release, lab = alone.install(3), alone.lab
@@ -105,6 +106,7 @@ def stop_before_it_is_recorded(release, moment):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 @pytest.mark.parametrize("moment", ["claimed", "etcd runs"])
 def test_a_founding_with_an_api_server_that_comes_and_goes(alone, moment):
     """It goes when the cluster is founded and not recorded yet, and again and again until all are in: one cluster, and a founder that is not
@@ -199,6 +201,7 @@ def test_a_node_is_lost_while_its_pod_is_scaled_away(spread):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 @pytest.mark.parametrize("spread", [{"usher.ghostAfter": "20s"}], indirect=True, ids=["20s"])
 def test_a_seat_that_was_given_up_by_a_dead_node_is_taken_back(spread):
     """--ghost-after: the others remove it, though nobody could leave. Its volume joins anew when it is wanted again."""
@@ -239,6 +242,7 @@ def all_wait_and_say(release, text, seconds=15):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_reinstall_with_more_replicas(release):
     """The new pods' volumes are there first: none of them founds, and the cluster comes back with its data and grows."""
     release.install(3)
@@ -253,6 +257,7 @@ def test_reinstall_with_more_replicas(release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_reinstall_with_a_new_first_volume(release):
     """Its set record is gone, too, and it comes up alone: the others' older volumes may hold a cluster, and they do. Nothing is left that gives the lost
     member to this pod, so a person does."""
@@ -278,6 +283,7 @@ def test_reinstall_with_a_new_first_volume(release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_uninstall_delete_volumes_and_reinstall(release):
     """The set record stays: it says that a cluster was there. A person says that it is gone, as NOTES say it."""
     release.install(3)
@@ -296,6 +302,7 @@ def test_uninstall_delete_volumes_and_reinstall(release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_an_emptied_set_record(release):
     """Its data is gone, its annotation is not: with volumes the same cluster comes back, and without them nobody founds another."""
     release.install(3)
@@ -338,6 +345,7 @@ def test_a_deleted_set_record(release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_without_a_set_record_nobody_founds(release):
     """All wait, and say for what. When it is there, one founds."""
     release.helm("install", 0)

@@ -34,6 +34,7 @@ def test_scaled_down_while_the_api_server_restarts(alone):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_ordered_pods_after_an_outage_with_silent_addresses(release):
     """OrderedReady, all pods gone at once, and an address among those that are asked that keeps silent: the controller creates the next pod all the
     same."""
@@ -73,6 +74,7 @@ def test_a_mistyped_domain_stops_at_the_first_pod(release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_a_mistyped_domain_on_the_new_side_joins_nobody(lab, namespace):
     """Step 3 of a move: joiners whose names nobody resolves are not added, and say why."""
     west, east = Release(lab, namespace, "west", plain=True), Release(lab, namespace, "east", plain=True)

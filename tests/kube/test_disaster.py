@@ -17,7 +17,7 @@ from restores import Shell, advice_in, cluster_id, first_write_to, lose_volumes,
 sys.path.insert(0, str(ROOT / "tests/cluster"))
 from s3_server import KEY, WRITER  # noqa: E402
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 PORT, PASSWORD, LOCATION = 9000, "pass word", "s3://backups/east"
 SECURE = {"tls.client.enabled": "true", "tls.client.existingSecret": "server", "tls.peer.enabled": "true", "tls.peer.existingSecret": "peer",
           "auth.enabled": "true", "auth.existingSecret": "root"}

@@ -11,7 +11,7 @@ from aliased import AliasedLab
 from lab import connect
 from release import OUTAGE_S, Release
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 GUIDE = "docs/across-clusters.md"
 ZONES = ("west.example", "east.example", "north.example")
 PLUGINS = Path(__file__).resolve().parents[2] / "plugin"

@@ -7,7 +7,7 @@ import guides
 import pytest
 from release import ROOT, Release
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 GUIDE = "docs/applications.md"
 IMAGE = "--set usher.image.repository=ghcr.io/etcd-usher/etcd-usher"
 

@@ -53,6 +53,7 @@ def test_the_guide(town, walk):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_with_a_password(town, walk):
     """The new set has a secret of its own, and its usher the rights that the old root had."""
     old = old_set(town, walk)

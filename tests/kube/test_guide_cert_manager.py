@@ -8,7 +8,7 @@ import pytest
 from release import ROOT, call, client
 from test_guide_day_two import Cluster
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 TLS = "docs/tls.md"
 HEADING = "Rotate the CA with cert-manager"
 SETTINGS = "tls.certManager.enabled=true,tls.client.clientCertAuth=true,tls.peer.allowedCn=etcd"

@@ -12,7 +12,7 @@ from lab.config import STORAGE_CLASS
 from lab.image import etcd_image
 from release import ROOT, Release, assert_no_outage, call, claims, client
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 TLS, STORAGE, UPGRADES = "docs/tls.md", "docs/storage.md", "docs/upgrades.md"
 
 

@@ -14,7 +14,7 @@ GUIDE = "docs/plugin.md"
 INTERACTIVE_DELETE = {"apiVersion": "kubectl.config.k8s.io/v1beta1", "kind": "Preference",
                       "defaults": [{"command": "delete", "options": [{"name": "interactive", "default": "true"}]}]}
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 
 
 def user_of(release, folder):

@@ -13,7 +13,7 @@ from release import ROOT, Release
 from restores import cluster_id
 from test_disaster import KEY, s3_url  # noqa: F401
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 GUIDE, LOCATION = "docs/disaster-recovery.md", "s3://backups/prod"
 
 

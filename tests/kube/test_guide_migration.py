@@ -13,7 +13,7 @@ from release import Release, assert_no_outage, call
 
 SPACE = "db"
 HERE = Path(__file__).parent
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 
 
 class ProductionWalk(guides.Walk):

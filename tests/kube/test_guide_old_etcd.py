@@ -15,7 +15,7 @@ from lab.machine import Machine
 from lab.network import plug_in
 from release import ROOT, Release, call
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 SPACE = "db"
 IMAGE = yaml.safe_load((ROOT / "charts/etcd/values.yaml").read_text(encoding="utf-8"))["image"]["repository"]
 OLD_KEYS = {"/app/name": "shop", "/app/wörter/eins": "zwei\nZeilen", "/top": "1"}

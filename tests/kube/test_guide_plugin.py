@@ -98,6 +98,7 @@ def prepare_east(person, west, east, *flags):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 @pytest.mark.parametrize("sides", ["plain"], indirect=True)
 def test_from_a_set_without_usher(sides):
     """One command from start to end, killed again and again on the way: no acknowledged write is lost, the new side has all members."""
@@ -134,6 +135,7 @@ def advertised(release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_mistakes_on_the_way(sides):
     """What is mistyped is named before anything changes; what comes too early, or is cut, only delays; and no acknowledged write is lost."""
     person, west, east = sides
@@ -166,6 +168,7 @@ def test_mistakes_on_the_way(sides):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 @pytest.mark.parametrize("sides", ["plain"], indirect=True)
 def test_the_old_side_has_new_addresses(sides):
     """Its pods restart while both sides serve, and one pod of the new side alone has the new addresses: the others' silence takes nobody out."""
@@ -195,6 +198,7 @@ def test_the_old_side_has_new_addresses(sides):
 
 
 @pytest.mark.slow  # the sample has the move inside one cluster: test_guide_bitnami.py
+@pytest.mark.extended
 def test_the_guide(sides):
     """Between two releases, typed as the guide has it: to the other side, and home again."""
     person, west, east = sides

@@ -7,7 +7,7 @@ from test_disaster import KEY, s3_url  # noqa: F401
 from test_guide_day_two import cluster  # noqa: F401
 from test_guide_lost_namespace import etcdctl
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 GUIDE = "docs/security.md"
 
 

@@ -61,7 +61,7 @@ def counted(writer, east, west):
     print(f"{len(writer.acknowledged)} writes acknowledged, none of them lost, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
 
 
-@pytest.mark.parametrize("sides", ["production", pytest.param("foreign", marks=pytest.mark.slow)], indirect=True)
+@pytest.mark.parametrize("sides", ["production", pytest.param("foreign", marks=[pytest.mark.slow, pytest.mark.extended])], indirect=True)
 def test_the_guide(sides):
     person, west, east = sides
     walk = guides.Walk(GUIDE, person.folder, person.env, {})
@@ -109,6 +109,7 @@ class Terminal:
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_old_pods_restart_on_the_way(sides):
     """All of them, one after another, while the person is asked about clients: the new side knows their new addresses in a moment."""
     person, west, east = sides
@@ -139,6 +140,7 @@ def known(release, service):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_bad_luck_on_the_way(sides):
     """Killed while members join, typed again; a colleague scales the new side, and its only node loses power, while the person is asked about clients."""
     person, west, east = sides
@@ -168,6 +170,7 @@ def test_bad_luck_on_the_way(sides):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 @pytest.mark.parametrize("sides", ["foreign"], indirect=True)
 def test_where_names_cannot_be_made(sides):
     """A Service that is somebody else's is left alone; addresses that lead nowhere are said first, with what does."""
@@ -194,6 +197,7 @@ def test_where_names_cannot_be_made(sides):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 @pytest.mark.parametrize("sides", ["plain"], indirect=True)
 def test_a_release_goes_and_comes_back(sides):
     """From a release of this chart, whose clients find the new side under the old name; then home again, where members come back by themselves."""
@@ -225,6 +229,7 @@ def scalings(said):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_the_plan_and_the_way_back(sides):
     """With TLS and authentication. The plan before the first move changes nothing and matches the move. `--back` works from the pause and from the end."""
     person, west, east = sides

@@ -97,6 +97,7 @@ def restore(user, flags):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_continuous_encrypted_backup(town, namespace, tmp_path, s3_url):  # noqa: F811
     user = User(town, namespace, tmp_path)
     release = user.release

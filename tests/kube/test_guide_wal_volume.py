@@ -8,7 +8,7 @@ from release import call, claims, client, encode, read_keys
 from restores import Shell, cluster_id
 from test_guide_day_two import Cluster
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 STORAGE = "docs/storage.md"
 PODS = ("etcd-0", "etcd-1", "etcd-2")
 

@@ -199,6 +199,7 @@ def test_permit_replace(follow, refusing_release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_ordered_ready(follow):
     """The pods run on under the new set, also the one that kubectl asked for and no value names."""
     walk, release = follow("docs/kubernetes.md")
@@ -242,6 +243,7 @@ def test_permit_archive_unreadable(follow, default_release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_permit_drop(follow):
     """A removed member's data, and no room beside it: the volume is a small file system of its own, and something else fills it."""
     walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
@@ -297,6 +299,7 @@ def test_permit_forget_a_cluster(follow, default_release):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_permit_forget_a_claim(follow):
     """A founder claimed the record, and its volume was lost before it founded."""
     walk, release = follow(TROUBLESHOOTING, POD="etcd-0")
@@ -312,6 +315,7 @@ def test_permit_forget_a_claim(follow):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 @pytest.mark.parametrize("rest", ["a snapshot", "one volume"])
 def test_restore(follow, tmp_path, rest):
     """Two of three volumes are lost at once: no quorum, ever again."""
@@ -347,6 +351,7 @@ def test_readme(follow):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_readme_of_the_chart(follow):
     walk, release = follow("charts/etcd/README.md", YOUR="ghcr.io/etcd-usher")
     walk.run("etcd")
@@ -354,6 +359,7 @@ def test_readme_of_the_chart(follow):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_readme_of_the_chart_with_certificates(follow, tmp_path):
     walk, release = follow("charts/etcd/README.md", YOUR="ghcr.io/etcd-usher")
     authority = Authority(tmp_path / "authority")
@@ -425,7 +431,7 @@ def more_images(town):
     town.load_image(tools_image("docker.io/library/busybox:1", into=town.folder / "images"))
 
 
-@pytest.mark.parametrize("dropin", [pytest.param(name, marks=() if name == "cloudpirates" else pytest.mark.slow) for name in SECTIONS])
+@pytest.mark.parametrize("dropin", [pytest.param(name, marks=() if name == "cloudpirates" else [pytest.mark.slow, pytest.mark.extended]) for name in SECTIONS])
 def test_drop_in(follow, more_images, tmp_path, dropin):
     """Before: one member without us. After: the same member under etcd-usher, which scales to three."""
     walk, release = follow(DROP_IN, YOUR="ghcr.io/etcd-usher", DATA_DIR=data_dir(dropin))

@@ -3,7 +3,7 @@ import pytest
 from restores import Shell
 from test_guide_day_two import Cluster
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 
 
 def test_the_cause_is_shown(town, namespace, tmp_path):

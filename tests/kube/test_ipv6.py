@@ -14,6 +14,7 @@ def release():
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_install_and_scale(release):
     release.install(1)
     writer = release.write()

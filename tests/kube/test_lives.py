@@ -42,7 +42,7 @@ SHAPES = {
 }
 
 
-@pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize("shape", [pytest.param(shape, marks=() if shape == "plain-leave-first-ordered" else pytest.mark.extended) for shape in SHAPES])
 def test_a_life_in_each_shape(release, shape):
     """1 -> 3, a pod deleted, a rolling restart, 3 -> 1 with a voter that leads, a pause, while a client writes."""
     release.install(1, **SHAPES[shape])
@@ -191,7 +191,8 @@ def tls_clients():
     client.TLS.clear()
 
 
-@pytest.mark.parametrize("broken,policy", [("peer", "Parallel"), ("peer", "OrderedReady"), ("client", "Parallel"), ("client", "OrderedReady")])
+@pytest.mark.parametrize("broken,policy", [("peer", "Parallel"), *(pytest.param(*case, marks=pytest.mark.extended) for case in (
+    ("peer", "OrderedReady"), ("client", "Parallel"), ("client", "OrderedReady")))])
 def test_broken_certificates_stop_a_rollout(release, broken, policy, tmp_path, tls_clients):
     """Certificates of a stranger are rolled out, among members or for clients: the first pod is not ready with them, so the second is never
     touched."""

@@ -10,7 +10,7 @@ from release import ROOT, Release
 from test_guide_migration import voters
 from test_guide_plugin import Person
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 SITES = ("--from-set=etcd", "--to-set=etcd-b", "--snapshot=none")
 SIGNAL = "etcd-b-may-start"
 # With one pod on each node, this leaves no node to the pod that runs the preflight checks.

@@ -7,6 +7,7 @@ SPACE = "db"
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_a_cluster_moves():
     """Stretch, move the leader, shrink the old side, switch it off; then the new side loses a volume and heals alone."""
     with Lab(domain="west.example") as west_lab, Lab(domain="east.example") as east_lab:

@@ -21,7 +21,7 @@ from test_guide_migration import voters
 from test_guide_plugin import Person
 from test_guide_three_lines import GUIDE, Terminal, counted, install_target
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 SPACE = "db"
 
 

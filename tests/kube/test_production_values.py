@@ -6,7 +6,7 @@ from release import Release, call, client, encode, read_keys
 from test_guide_day_two import Cluster
 from test_guide_plugin import Person
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.extended]
 
 
 @pytest.fixture

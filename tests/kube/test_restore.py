@@ -8,6 +8,7 @@ from release import ONE_POD_PER_NODE, Release, call, client, encode, read_keys
 from restores import Shell, advice_in, cluster_id, lose_volumes, workload
 
 RESTORE = "kubectl usher restore --from etcd.db --yes"
+EXTENDED = [pytest.mark.slow, pytest.mark.extended]
 
 
 def put(release, key):
@@ -36,10 +37,10 @@ def check_restored(release, old_cluster, replicas=3, keys=("saved",)):
 
 @pytest.mark.parametrize("values", [
     pytest.param({}, id="default"),
-    pytest.param({"usher.mode": "plain"}, id="plain-sidecar", marks=pytest.mark.slow),
-    pytest.param({"podManagementPolicy": "OrderedReady", "updateStrategy.type": "OnDelete"}, id="ordered-ready", marks=pytest.mark.slow),
-    pytest.param({"persistence.enabled": "false"}, id="empty-dir", marks=pytest.mark.slow),
-    pytest.param({"usher.leaveBy": "leave-first"}, id="leave-first", marks=pytest.mark.slow)])
+    pytest.param({"usher.mode": "plain"}, id="plain-sidecar", marks=EXTENDED),
+    pytest.param({"podManagementPolicy": "OrderedReady", "updateStrategy.type": "OnDelete"}, id="ordered-ready", marks=EXTENDED),
+    pytest.param({"persistence.enabled": "false"}, id="empty-dir", marks=EXTENDED),
+    pytest.param({"usher.leaveBy": "leave-first"}, id="leave-first", marks=EXTENDED)])
 def test_a_running_cluster_is_restored_in_its_pods(lab, namespace, tmp_path, values):
     release = Release(lab, namespace)
     shell = install_and_save(release, tmp_path, **values)
@@ -51,6 +52,7 @@ def test_a_running_cluster_is_restored_in_its_pods(lab, namespace, tmp_path, val
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_deleting_the_pod_ends_the_restart_back_off(lab, namespace, tmp_path):
     """The kubelet delays the second restart of a container, and so the trial. The deleted pod is the one that bootstraps, and runs the command."""
     def is_backing_off():
@@ -70,6 +72,7 @@ def test_deleting_the_pod_ends_the_restart_back_off(lab, namespace, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_pods_that_wait_in_their_init_container_are_restored(lab, namespace, tmp_path):
     """No sidecar runs, so no agent answers on the network."""
     release = Release(lab, namespace)
@@ -95,6 +98,7 @@ def test_ordered_ready_starts_only_the_first_pod_after_the_loss(lab, namespace, 
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_without_pods_a_temporary_pod_checks_the_snapshot(lab, namespace, tmp_path):
     release = Release(lab, namespace)
     shell = install_and_save(release, tmp_path)
