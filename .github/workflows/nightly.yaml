@@ -10,35 +10,43 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     outputs:
-      names: ${{ steps.list.outputs.names }}
+      jobs: ${{ steps.list.outputs.jobs }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: list
-        run: echo "names=$(tests/run parts | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: |
+          check=$(tests/run parts | sed 's/.*/{"target":"check","part":"&"}/')
+          extended=$(tests/run extended-parts | sed 's/.*/{"target":"check-extended","part":"&"}/')
+          echo "jobs=[$(printf '%s\n' "$check" "$extended" | paste -sd,)]" >>"$GITHUB_OUTPUT"
+        shell: bash # enables pipefail
 
   check:
+    name: ${{ matrix.target }} ${{ matrix.part }}
     needs: parts
     strategy:
       fail-fast: false
       matrix:
-        part: ${{ fromJSON(needs.parts.outputs.names) }}
+        include: ${{ fromJSON(needs.parts.outputs.jobs) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120 # a part first builds the tools that it needs
-    # The tests need Debian 12's packages, and create namespaces and cgroups.
+    timeout-minutes: 240 # a part first builds the tools that it needs
+    # The tests need Debian 12's packages. .github/prepare-container explains the options and the volume.
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --privileged --init --cgroupns=host
+      volumes: ["/lib/modules:/lib/modules:ro"]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the upgrade tests build older commits
           persist-credentials: false
-      - run: git config --system safe.directory "$PWD"
-      - run: make check PART="$NAME"
+      - run: .github/prepare-container
+      - run: make "$GOAL" PART="$NAME"
         env:
+          GOAL: ${{ matrix.target }}
           NAME: ${{ matrix.part }}
+          USHER_ROTATION: ${{ github.run_number }} # four consecutive runs cover every etcd version
 
   images:
     uses: ./.github/workflows/images.yaml
@@ -49,13 +57,14 @@ jobs:
     timeout-minutes: 90
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --privileged --init --cgroupns=host
+      volumes: ["/lib/modules:/lib/modules:ro"]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: git config --system safe.directory "$PWD"
-      - uses: actions/download-artifact@v4
+      - run: .github/prepare-container
+      - uses: actions/download-artifact@v8
         with:
           name: images
           path: build/images

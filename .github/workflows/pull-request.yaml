@@ -9,14 +9,15 @@ jobs:
   ci:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    # The tests need Debian 12's packages, and create namespaces and cgroups.
+    # The tests need Debian 12's packages. .github/prepare-container explains the options and the volume.
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --privileged --init --cgroupns=host
+      volumes: ["/lib/modules:/lib/modules:ro"]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the upgrade tests build older commits
           persist-credentials: false
-      - run: git config --system safe.directory "$PWD"
+      - run: .github/prepare-container
       - run: .ci/run

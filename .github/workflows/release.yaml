@@ -20,13 +20,13 @@ jobs:
       packages: write # the image and the charts
       id-token: write # keyless signatures
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # includes the tags
           persist-credentials: false
       - run: git config --system safe.directory "$PWD"
       - run: make release-check
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: images
           path: build/images
