@@ -12,6 +12,7 @@ from bed.process import Process, wait_until
 from measure import Run, middle
 
 FIVE_SECONDS = 5.0
+PROMOTE_POLL_S = 0.05  # PROMOTE_NEAR_MS
 
 
 # -- (c) --
@@ -77,8 +78,8 @@ def measure_joins(table, bed, times, connect):
             joiner.stop()
         finally:
             joiner.kill()
-    table.add("c", "sync reached to voter, median", took, value=middle(took), goal=0.1, unit="s")
-    table.add("c", "sync reached to voter, slowest", [max(took)], value=max(took), goal=0.5, unit="s")
+    table.ratio("c", "sync reached to voter, median / the learner's poll interval", took, [PROMOTE_POLL_S], 2, "s")
+    table.ratio("c", "sync reached to voter, slowest / the learner's poll interval", [max(took)], [PROMOTE_POLL_S], 10, "s")
 
 
 # -- (f) --

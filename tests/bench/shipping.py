@@ -165,4 +165,4 @@ def shipping(table, fresh_bed, figure, times):
                   max(handover) / max(*slowest, HEARTBEAT_MS), 2, unit="ms")
         table.add(figure, "gaps when the shipper is killed", [gaps], value=gaps, goal=0)
         age = lose_all_volumes(bed, pods, s3)
-        table.add(figure, f"all volumes lost, interval {INTERVAL_S} s: age of the oldest lost write", [age], value=age, goal=2 * INTERVAL_S, unit="s")
+        table.ratio(figure, "all volumes lost: age of the oldest lost write / the upload interval", [age], [INTERVAL_S], 2, "s")
