@@ -6,16 +6,17 @@ from bed.process import wait_until
 from test_launcher import bed, run, start, write_plan  # noqa: F401 (bed is a fixture)
 from test_restore import beside, make_tool, plan, volume  # noqa: F401 (volume is a fixture)
 
-SERVING_ETCD = """#!/usr/bin/python3
-import os, socket, sys, time
-if sys.argv[1:] == ["--version"]:
-    sys.exit(print("etcd Version: 3.6.14"))
-if "NOTIFY_SOCKET" not in os.environ:
-    sys.exit(print("started"))
+# A shell answers --version: on a busy machine, Python can take longer to start than the launcher waits for that answer.
+SERVING_ETCD = """#!/bin/sh
+[ "$1" != --version ] || { echo "etcd Version: 3.6.14"; exit; }
+[ -n "$NOTIFY_SOCKET" ] || { echo started; exit; }
+exec /usr/bin/python3 -I -S - <<'END'
+import os, socket, time
 with open(os.environ["USHER_PLAN_DIR"] + "/seen", "w") as seen:
     print(*(f"{name}={value}" for name, value in os.environ.items()), sep="\\n", file=seen)
 socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"READY=1", "\\0" + os.environ["NOTIFY_SOCKET"][1:])
-time.sleep(60)
+time.sleep(600)
+END
 """
 
 

@@ -1,13 +1,13 @@
 """Before a member is added its etcd starts alone for a moment; and why an etcd ends is kept for the usher. Both with a small `etcd` that does what the test says."""
+import contextlib
 import os
 import signal
+import socket
 import subprocess
 
 import pytest
 from bed.process import wait_until
 from test_launcher import LAUNCHER, bed, run, start, wait_for_line, write_plan  # noqa: F401 (bed is a fixture)
-
-NOTIFY = "import os, socket; name = os.environ['NOTIFY_SOCKET']; socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b'READY=1', chr(0) + name[1:])"
 
 
 def make_etcd(folder, script):
@@ -20,14 +20,29 @@ def make_etcd(folder, script):
     program.chmod(0o755)
 
 
-def ask(bed, script, *args, state="hold", reason="etcd-is-tried", env=None, **plan):  # noqa: F811
+def notify_readiness(folder):
+    """On behalf of the fake etcd, because a shell cannot send a datagram."""
+    with contextlib.suppress(FileNotFoundError, ConnectionRefusedError, BlockingIOError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as etcd:
+        etcd.sendto(b"READY=1", socket.MSG_DONTWAIT, "\0" + (folder / "notify").read_text()[1:])
+        (folder / "notify").unlink()
+
+
+def ask(bed, script, *args, state="hold", reason="etcd-is-tried", env=None, expects_unknown=False, notifies=False, **plan):  # noqa: F811
     """What the launcher leaves when the usher asks for a trial: its verdict, and etcd's words."""
     make_etcd(bed, script)
     (bed / "data").mkdir(exist_ok=True)
     write_plan(bed, state=state, reason=reason, data_dir=bed / "data", **plan)
     process = start(bed, "etcd", *args, env=env)
-    wait_until((bed / "plan/etcd-trial").exists, "the result of the trial", every=0.01)
-    verdict, _, words = (bed / "plan/etcd-trial").read_text().partition("\n")
+    report = bed / "plan/etcd-trial"
+
+    def result():
+        """A trial that exceeds the launcher's time limit has the result `unknown`, and is repeated."""
+        if notifies:
+            notify_readiness(bed)
+        text = report.read_text() if report.exists() else ""
+        return text if expects_unknown or not text.startswith("unknown") else None
+
+    verdict, _, words = wait_until(result, "the result of the trial", limit=120, every=0.02).partition("\n")
     process.terminate()
     process.communicate(timeout=30)
     assert not list((bed / "data").iterdir()), "the trial left something"
@@ -35,8 +50,8 @@ def ask(bed, script, *args, state="hold", reason="etcd-is-tried", env=None, **pl
 
 
 def test_one_that_comes_up(bed):  # noqa: F811
-    verdict, words, _ = ask(bed, f'/usr/bin/python3 -c "{NOTIFY}"; sleep 60', "--listen-client-urls=https://127.0.0.1:3379", "--snapshot-count=7",
-                            env={"ETCD_LISTEN_METRICS_URLS": "http://127.0.0.1:3381"})
+    verdict, words, _ = ask(bed, f'printf %s "$NOTIFY_SOCKET" >{bed}/notify; exec sleep 60', "--listen-client-urls=https://127.0.0.1:3379",
+                            "--snapshot-count=7", notifies=True, env={"ETCD_LISTEN_METRICS_URLS": "http://127.0.0.1:3381"})
     assert (verdict, words) == ("works", "")
     seen = dict(line.split("=", 1) for line in (bed / "env").read_text().splitlines() if "=" in line)
     assert seen["ETCD_INITIAL_CLUSTER"] == "pod-0=http://127.0.0.1:1" and seen["ETCD_INITIAL_CLUSTER_STATE"] == "new"
@@ -58,7 +73,7 @@ def test_no_real_port_is_opened(bed, given, tried):  # noqa: F811
 
 def test_config_file_without_published_variables(bed):  # noqa: F811
     """An older agent does not publish them, and the launcher's own are not those of the file."""
-    assert ask(bed, "exit 1", f"--config-file={bed}/plan/etcd.json")[0] == "unknown"
+    assert ask(bed, "exit 1", f"--config-file={bed}/plan/etcd.json", expects_unknown=True)[0] == "unknown"
 
 
 @pytest.mark.parametrize("script, words", [
@@ -88,7 +103,7 @@ def test_one_that_the_launcher_refuses(bed, args, words):  # noqa: F811
 @pytest.mark.parametrize("script", ["kill -9 $$", "exit 0"])
 def test_what_shows_nothing(bed, script):  # noqa: F811
     """Ended from outside, or without a fault: the join goes on."""
-    assert ask(bed, script)[0] == "unknown"
+    assert ask(bed, script, expects_unknown=True)[0] == "unknown"
 
 
 def test_a_script_is_not_tried(bed):  # noqa: F811
