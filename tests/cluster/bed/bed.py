@@ -10,7 +10,8 @@ import http.client
 from pathlib import Path
 
 from .client import Writer, call, encode, read_keys
-from .process import Process, WaitExpired, wait_until
+from .process import Process, WaitExpired, unless_refused, wait_until
+from .waits import assert_eventually
 
 ROOT = Path(__file__).resolve().parents[3]
 BUILD = Path(os.environ.get("USHER_BUILD_DIR", ROOT / "build/release"))
@@ -43,14 +44,6 @@ def built_tool(name):
         made = subprocess.run(["make", "-s", "-C", ROOT, f"build/release/cluster/{name}"], capture_output=True, text=True, timeout=600)
     assert made.returncode == 0, made.stderr
     return ROOT / "build/release/cluster" / name
-
-
-def unless_refused(question):
-    """None where etcd refuses or is not there just now: an election may still be under way after the last pod was ready."""
-    try:
-        return question()
-    except (OSError, RuntimeError):
-        return None
 
 
 class Pod:
@@ -286,10 +279,10 @@ class Bed:
         if writer is not None:
             writer.stop()
             assert writer.acknowledged, "the client never wrote anything"
-        wait_until(lambda: all(pod.probe()[0] == 200 for pod in pods), lambda: [pod.probe("/readyz?verbose") for pod in pods])
+        assert_eventually(lambda: all(pod.probe()[0] == 200 for pod in pods), lambda: [pod.probe("/readyz?verbose") for pod in pods])
         for pod in pods:
             pod.wait_serving()
-        members = wait_until(lambda: unless_refused(lambda: self.members(pods[0])), "the member list")
+        members = assert_eventually(lambda: self.members(pods[0]), "a quorum returns the member list")
         assert sorted(url for member in members for url in member["peerURLs"]) == sorted(pod.peer for pod in pods)
         assert not [member for member in members if member.get("isLearner") or not member.get("clientURLs")]
         assert len({pod.status()["header"]["cluster_id"] for pod in pods}) == 1

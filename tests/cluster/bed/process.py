@@ -73,6 +73,14 @@ def wait_until(condition, what, limit=60.0, every=0.05):
         time.sleep(every)
 
 
+def unless_refused(question):
+    """None where etcd refuses or is not there just now: an election may still be under way after the last pod was ready."""
+    try:
+        return question()
+    except (OSError, RuntimeError):
+        return None
+
+
 def words_of(line):
     """What a line of the JSON log says to people: its sentence, what was seen, what to do."""
     return ". ".join(line[key] for key in ("message", "seen", "next") if key in line)

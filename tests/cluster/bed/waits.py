@@ -1,6 +1,5 @@
 """Waits that outlast an election."""
-from .bed import unless_refused
-from .process import WaitExpired, wait_until
+from .process import WaitExpired, unless_refused, wait_until
 
 
 def assert_eventually(condition, what, limit=120.0):
