@@ -7,6 +7,7 @@ from bed.network import is_possible
 from bed.process import wait_until
 from bed.bed import unless_refused
 
+pytestmark = pytest.mark.guide
 GUIDE = "docs/from-old-etcd.md"
 UNIT = """
 cp /usr/bin/etcd /usr/local/bin/etcd

@@ -15,6 +15,7 @@ from bed.process import wait_until
 from bed.waits import assert_writes_continue
 from test_versions import needs
 
+pytestmark = pytest.mark.guide
 GUIDE, INSTALL = "docs/from-kubeadm.md", "docs/without-kubernetes.md"
 LINKED_STEPS = Walk("docs/migrate-machines.md", {})
 VERSION = "3.5"

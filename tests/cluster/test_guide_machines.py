@@ -11,6 +11,7 @@ from bed.process import wait_until
 from test_guide_kubeadm import check, names, serves
 from test_versions import needs
 
+pytestmark = pytest.mark.guide
 GUIDE, MIGRATION = "docs/without-kubernetes.md", "docs/migrate-machines.md"
 VERSION = "3.6"
 KIND = Machine if why_not() else Booted

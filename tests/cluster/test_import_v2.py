@@ -327,6 +327,7 @@ def test_without_the_v2_api(bed, old):
 
 @pytest.mark.parametrize("version", ["3.3", "3.4", "3.5"])
 @pytest.mark.one_version
+@pytest.mark.guide
 def test_guide(bed, old, version):
     """docs/from-old-etcd.md, "Keys of the v2 API", typed as it stands. 3.3 is asked by gRPC, the others at their gateway."""
     text = (ROOT / "docs/from-old-etcd.md").read_text(encoding="utf-8").split("## Keys of the v2 API")[1].split("\n## ")[0]

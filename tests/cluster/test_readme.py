@@ -9,6 +9,8 @@ import pytest
 
 from bed.bed import BUILD, ROOT
 
+pytestmark = pytest.mark.guide
+
 
 @pytest.mark.versions("3.4")
 def test_try_it_by_hand(bed):

@@ -273,6 +273,7 @@ def test_an_empty_volume_joins_a_restored_cluster_only_with_the_record(bed, depl
 
 
 @pytest.mark.slow
+@pytest.mark.guide
 def test_a_restore_is_undone_from_the_archive(bed, deploy):
     """With the command of the manual."""
     pods = bed.set(2)

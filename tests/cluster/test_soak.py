@@ -1,5 +1,5 @@
 """Members join and leave, the Kubernetes API fails, and certificates change. After many such rounds, a sidecar must hold no more files and memory than
-after the first ones. USHER_SOAK_S sets the duration; `make check` takes 55 minutes."""
+after the first ones. USHER_SOAK_S sets the duration; `make check-extended` takes 55 minutes."""
 import os
 import statistics
 import struct

@@ -145,6 +145,7 @@ def real(bed):
 
 @pytest.mark.slow
 @pytest.mark.one_version
+@pytest.mark.builds_tools
 def test_a_real_server(bed, real, tool):
     """What the stand-in above promises, promised by somebody else."""
     file, content, parts = bed.folder / "fetched.db", snapshot(12_000_000), 5 * 1024 * 1024
