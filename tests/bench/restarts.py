@@ -7,8 +7,8 @@ import threading
 import time
 
 from bed import call
+from bed.kube_api import KubeApi
 from bed.process import Process, wait_until
-from kube_api import KubeApi
 from measure import middle
 from moves import Client
 
@@ -59,7 +59,7 @@ class Plain:
 class WithUsher:
     def __init__(self, bed, size):
         self.pods = bed.set(size, leave="proven")
-        self.api = KubeApi(bed, self.pods)
+        self.api = KubeApi.of(self.pods)
         bed.grow(self.pods)
 
     def start(self, pod):
@@ -69,7 +69,7 @@ class WithUsher:
         pod.wait_ready()
 
     def end(self, pod):
-        self.api.end(pod)
+        self.api.evict(pod)
 
     def close(self):
         self.api.close()

@@ -1,16 +1,15 @@
 """The certificate chain that is in use: renewals in place, intermediates, unused CAs, and a new issuer."""
-import contextlib
 import json
 import signal
 import subprocess
 import time
 
 import pytest
+from bed.kube_api import KubeApi
 from bed.process import wait_until
-from kube_api import KubeApi
 from test_disks import metric
 from test_restart_edges import assert_stays_held, start_hook, wait_until_held
-from test_restarts import said
+from test_restarts import exit_code, said
 
 DAY = 86400
 pytestmark = pytest.mark.one_version
@@ -111,7 +110,7 @@ def test_a_member_that_could_not_rejoin_is_held_until_the_certificate_is_back(be
     mount(bed, [old], [first])
     for pod in pods:
         use_tls(bed, pod)
-    with contextlib.closing(KubeApi(bed, pods)) as api:
+    with KubeApi.of(pods) as api:
         bed.grow(pods)
         mount(bed, [new], [Certificate(bed, "second", 91, new, pods[0])])
         api.delete(pods[2], 600)
@@ -119,7 +118,7 @@ def test_a_member_that_could_not_rejoin_is_held_until_the_certificate_is_back(be
         wait_until_held(pods[2], hook, "peer-certificate-untrusted", "delaying this restart")
         assert_stays_held(hook, 2)
         mount(bed, [old], [first])
-        assert hook.wait(60) == 0
+        assert exit_code(hook, 60) == 0
 
 
 def test_the_peer_ca_counts_although_the_agent_does_not_use_it(bed):

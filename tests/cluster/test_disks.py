@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 from bed import Writer, call
 from bed.client import encode
+from bed.kube_api import KubeApi
 from bed.process import Process, wait_until
-from kube_api import KubeApi
 from test_orders import leader_of
 from test_restart_edges import start_hook, wait_until_held
-from test_restarts import api, said  # noqa: F401 (a fixture)
+from test_restarts import api, exit_code, said  # noqa: F401 (a fixture)
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (a fixture)
 
 STALLED_MS = 600_000
@@ -88,7 +88,7 @@ def test_a_stalled_member_is_named_and_does_not_count(bed, api):  # noqa: F811
             api.delete(drained, 600)
             hook = start_hook(drained)
             wait_until_held(drained, hook, "restart-quorum", stalled.name)
-        assert hook.wait(90) == 0
+        assert exit_code(hook, 90) == 0
         wait_until(lambda: metric(leader, "fault_tolerance_voters") == 1, "the stall is over")
     bed.check(bed.pods, writer)
 
@@ -113,7 +113,7 @@ def test_a_stall_lasts_while_the_metrics_time_out(bed):
 def test_a_second_stall_with_tls_and_authentication(bed, secret):  # noqa: F811
     authority = Authority(bed.folder, "ca")
     pods = tls_set(bed, authority, 3, authority.client(), leave="proven", user="root", password_file=secret)
-    with contextlib.closing(KubeApi(bed, pods)) as kube:
+    with KubeApi.of(pods) as kube:
         bed.grow(pods)
         enable_auth(pods[0])
         leader = leader_of(pods)
@@ -128,7 +128,7 @@ def test_a_second_stall_with_tls_and_authentication(bed, secret):  # noqa: F811
                 kube.delete(drained, 600)
                 hook = start_hook(drained)
                 wait_until_held(drained, hook, "restart-quorum", stalled.name)
-            assert hook.wait(90) == 0
+            assert exit_code(hook, 90) == 0
 
 
 def test_a_slow_learner_is_named_before_its_promotion(bed):

@@ -1,5 +1,4 @@
 """The status, the metrics and a restart hold agree on a member's health, also where they cannot simply ask it."""
-import contextlib
 import json
 import signal
 import socket
@@ -7,14 +6,14 @@ import subprocess
 import time
 
 import pytest
+from bed.kube_api import KubeApi
 from bed.process import wait_until
 from bed.restore import COMPLETE, deploy_fixture, put, save_snapshot  # noqa: F401 (a fixture)
-from kube_api import KubeApi
 from test_certificate_chains import Certificate, mount, use_tls
 from test_disks import STALLED_MS, metric, slow_disk, writes_to
 from test_orders import leader_of
 from test_restart_edges import assert_stays_held, start_hook, wait_until_held
-from test_restarts import api, said  # noqa: F401 (a fixture)
+from test_restarts import api, exit_code, said  # noqa: F401 (a fixture)
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.slow
@@ -47,7 +46,7 @@ def hidden(bed):
     for pod in pods:
         pod.flags["endpoints"] = f"http://{pods[0].client}"
         pod.etcd_flags = ["--election-timeout=2000"]
-    with contextlib.closing(KubeApi(bed, pods)) as kube:
+    with KubeApi.of(pods) as kube:
         bed.grow(pods)
         wait_for_healthy_voters(pods[1], 3)
         yield kube
@@ -72,7 +71,7 @@ def test_the_status_of_a_held_pod_follows_an_unreachable_member(bed, hidden):
     time.sleep(2)  # the polls of the hold are now newer than the survey for the status
     assert metric(held, "healthy_voters") == 2
     unreachable.start()
-    assert hook.wait(60) == 0
+    assert exit_code(hook, 60) == 0
 
 
 def test_an_unreachable_member_is_not_healthy_without_a_quorum(bed, hidden):
@@ -117,7 +116,7 @@ def test_a_stall_holds_a_restart_although_the_password_is_wrong(bed, secret):  #
     drained.flags["password-file"].write_text("wrong")
     for pod in pods:
         pod.etcd_flags.append("--election-timeout=2000")
-    with contextlib.closing(KubeApi(bed, pods)) as kube:
+    with KubeApi.of(pods) as kube:
         bed.grow(pods)
         wait_until(lambda: all(len(json.loads((pod.data / "usher.json").read_text())["voters"]) == 3 for pod in pods),
                    "all agents know three voters")
@@ -131,7 +130,7 @@ def test_a_stall_holds_a_restart_although_the_password_is_wrong(bed, secret):  #
                 hook = start_hook(drained)
                 wait_until_held(drained, hook, "restart-quorum")
                 assert_stays_held(hook, 3)
-            assert hook.wait(90) == 0
+            assert exit_code(hook, 90) == 0
 
 
 def test_the_indexes_of_a_replaced_cluster_leave_no_member_behind(bed, deploy):
@@ -162,7 +161,7 @@ def untrusted(bed):
     for pod in pods:
         use_tls(bed, pod)
         pod.etcd_flags.append("--election-timeout=2000")
-    with contextlib.closing(KubeApi(bed, pods)) as kube:
+    with KubeApi.of(pods) as kube:
         bed.grow(pods)
         mount(bed, [new], [Certificate(bed, "second", 91, new, pods[0])])
         wait_until(lambda: all(metric(pod, "peer_certificate_untrusted") == 1 for pod in pods), "all agents warn")

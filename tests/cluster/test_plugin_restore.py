@@ -13,11 +13,11 @@ from bed.restore import (COMPLETE, Cluster, archives_of, assert_replaced, deploy
 from s3_server import KEY, WRITER, S3Server
 from snapshot_files import with_checksum
 from test_tls_and_auth import Authority, enable_auth, login, secret, tls_set  # noqa: F401
-from test_versions import needs
 
 QUOTA_BYTES = 400_000
 
 
+@pytest.mark.every_version
 def test_restore_repeat_and_restore_an_earlier_snapshot(bed, deploy):
     """With the settings under which a restore by scaling would delete the volumes, or start pods from an old template."""
     pods = bed.set(2)
@@ -237,13 +237,10 @@ def test_a_separate_wal_directory(bed, deploy):
 
 
 @pytest.mark.slow
-@pytest.mark.one_version
+@pytest.mark.versions("3.4")
 def test_etcd_3_4(bed, deploy):
     """It has no etcdutl and cannot raise revisions: the command warns, and does not expect a higher revision."""
-    needs("3.4")
     pods = bed.set(2)
-    for pod in pods:
-        pod.version = "3.4"
     west = deploy(pods).start()
     revision = put(pods[0], "kept")
     snapshot = save_snapshot(west, "snapshot.db")

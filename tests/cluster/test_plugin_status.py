@@ -1,59 +1,40 @@
 """`kubectl usher status`: one table for members in several Kubernetes clusters, from whoever answers."""
-import json
-import os
 import signal
 import subprocess
-import sys
 import urllib.request
 from pathlib import Path
 
 import pytest
-from bed.bed import USHER
 from bed.everyday import install_fixture  # noqa: F401
+from bed.kube_api import pod_object
+from bed.manual_set import context_fixture  # noqa: F401
 from bed.process import wait_until
 from bed.restore import COMPLETE, save_snapshot
 from test_restore_interrupted import start_restore_that_cannot_stop
 
 PLUGIN = Path(__file__).resolve().parents[2] / "plugin/kubectl-usher-status"
-# Each context has its pods, or an API that does not answer; a command runs in the one pod that lives here.
-KUBECTL = """#!{python}
-import json, os, sys
-sides, words = json.load(open({sides!r})), sys.argv[1:]
-if words == ["config", "current-context"]:
-    print("west")
-    sys.exit()
-side = sides[words[words.index("--context") + 1]]
-if side is None:
-    print("Unable to connect to the server: dial tcp: i/o timeout", file=sys.stderr)
-    sys.exit(1)
-if "services" in words:
-    print("pod kubectl usher names --from west --to south" if side[0][0] == "etcd-b-0" else "")
-    sys.exit()
-if "exec" in words:
-    pod, command = words[words.index("exec") + 1], words[words.index("--") + 1:]
-    os.execv({usher!r}, command) if pod == "etcd-0" else sys.exit("container not found")
-for name, containers, ready in side:
-    print(f"etcd/{{name}}/Running/{{ready}}/ {{containers}} ")
-"""
+WEB = pod_object({"name": "web", "uid": "web"}, {"name": "web-0"}, {"nodeName": "node", "containers": [{"name": "web"}]}, is_ready=True)
+PUBLISHED_NAMES = {"kind": "Service", "metadata": {"name": "etcd-b", "labels": {"etcd-usher.io/names-of": "etcd"}, "annotations": {
+    "etcd-usher.io/addresses": "pod", "etcd-usher.io/refresh": "kubectl usher names --from west --to south"}}}
 
 
 @pytest.fixture
-def types(bed, tmp_path):
-    pod = bed.grow(bed.set(1))[0]
-    kubectl, sides = tmp_path / "bin/kubectl", tmp_path / "sides.json"
-    kubectl.parent.mkdir()
-    kubectl.write_text(KUBECTL.format(python=sys.executable, sides=str(sides), usher=str(USHER)))
-    kubectl.chmod(0o755)
-    sides.write_text(json.dumps({
-        "west": [["etcd-1", "usher etcd", "False"], ["etcd-0", "usher etcd", "True"], ["web-0", "web", "True"]],
-        "east": None,
-        "south": [["etcd-b-0", "usher etcd", "False"]],
-        "north": [["web-0", "web", "True"]],
-    }))
+def types(bed, context):
+    """Only the first pod of west runs, and the API server of east does not answer."""
+    running, stopped = bed.set(2)
+    bed.grow([running])
+    west, east, south, north = context("west", [running, stopped]), context("east"), context("south", bed.set(1, "south")), context("north")
+    west.show(stopped, is_ready=False)
+    west.add(WEB)
+    east.kubectl.intercept = lambda *_: (1, b"", b"Unable to connect to the server: dial tcp: i/o timeout\n")
+    south.show(south.pods[0], is_ready=False)
+    south.add(PUBLISHED_NAMES)
+    north.add(WEB)
 
     def run(*words):
-        environment = {**pod.env(), "PATH": f"{kubectl.parent}:{os.environ['PATH']}"}
-        return subprocess.run([PLUGIN, *words], env=environment, capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
+        done = subprocess.run([PLUGIN, *words], env=west.kubectl.env, capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
+        assert not west.kubectl.errors
+        return done
     return run
 
 

@@ -1,5 +1,4 @@
 """Restart holds when the agent knows little, or the membership changes: a slow API server, no credentials, a hung etcd, a lost volume."""
-import contextlib
 import json
 import signal
 import subprocess
@@ -8,10 +7,10 @@ import time
 import pytest
 from bed import Writer
 from bed.bed import LAUNCHER
+from bed.kube_api import KubeApi
 from bed.process import wait_until
-from kube_api import KubeApi
 from test_orders import leader_of
-from test_restarts import api, said  # noqa: F401 (a fixture)
+from test_restarts import api, exit_code, said  # noqa: F401 (a fixture)
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (a fixture)
 
 
@@ -30,35 +29,35 @@ def assert_stays_held(hook, seconds):
 
 
 def test_a_slow_api_server_does_not_hide_a_terminating_pod(bed, api):  # noqa: F811
-    pods = list(api.pods.values())
-    api.delay_s = 0.7
+    pods = api.pods
+    api.mood = lambda path: time.sleep(0.7)
     for pod in pods[1:]:
         api.delete(pod, grace=300)
     second, first = start_hook(pods[1]), start_hook(pods[2])
-    assert first.wait(60) == 0
+    assert exit_code(first, 60) == 0
     wait_until_held(pods[1], second, "restart-turn", "is terminating too (pod etcd-2 on node node-of-etcd-2)")
     pods[2].stop(hook=False)
     pods[2].start()
-    assert second.wait(60) == 0
+    assert exit_code(second, 60) == 0
 
 
 def test_the_clock_of_the_api_server_does_not_shorten_a_hold(bed, api):  # noqa: F811
     """By this node's clock, two seconds of the grace period are left."""
-    pods = list(api.pods.values())
+    pods = api.pods
     pods[0].kill()
-    api.ends[pods[1].name] = (pods[1].uid, time.time() + 2, 300)
+    api.delete(pods[1], grace=300, clock_ahead_s=-298)
     hook = start_hook(pods[1])
     wait_until_held(pods[1], hook, "restart-quorum")
     assert_stays_held(hook, 4)
     pods[0].start()
-    assert hook.wait(60) == 0
+    assert exit_code(hook, 60) == 0
 
 
 @pytest.mark.slow
 def test_a_hold_lasts_for_a_slow_election(bed):
     """The leader dies, and a second pod is evicted before the others have elected a new one."""
     pods, flags = bed.set(3, leave="proven"), ["--heartbeat-interval=1000", "--election-timeout=12000"]
-    with contextlib.closing(KubeApi(bed, pods)) as server:
+    with KubeApi.of(pods) as server:
         for pod in pods:
             pod.etcd_flags = flags
         bed.grow(pods)
@@ -70,26 +69,26 @@ def test_a_hold_lasts_for_a_slow_election(bed):
         wait_until(lambda: hook.poll() is not None or said(evicted, "restart-quorum"), "the election has ended", 150)
         assert hook.poll() is None and said(evicted, "restart-election")
         leader.start()
-        assert hook.wait(120) == 0
+        assert exit_code(hook, 120) == 0
 
 
 def test_a_hung_member_does_not_wait_for_its_turn(bed, api):  # noqa: F811
     """etcd-2 goes first, but needs etcd-1 to be back. If etcd-1 waited for its turn, both would stop when their grace periods end."""
-    pods = list(api.pods.values())
+    pods = api.pods
     pods[1].etcd.signal(signal.SIGSTOP)
     for pod in pods[1:]:
         api.delete(pod, grace=300)
     hung, healthy = start_hook(pods[1]), start_hook(pods[2])
-    assert hung.wait(60) == 0
+    assert exit_code(hung, 60) == 0
     wait_until_held(pods[2], healthy, "restart-quorum", "etcd-1")
     pods[1].kill()
     pods[1].start()
-    assert healthy.wait(60) == 0
+    assert exit_code(healthy, 60) == 0
 
 
 def test_a_hold_lasts_while_a_lost_volume_is_replaced(bed, api):  # noqa: F811
     """The missing voter is removed and added again, so the cluster has only two voters for a while."""
-    pods = list(api.pods.values())
+    pods = api.pods
     writer = Writer(lambda: [pods[0].client])
     writer.start()
     pods[2].kill()
@@ -102,43 +101,44 @@ def test_a_hold_lasts_while_a_lost_volume_is_replaced(bed, api):  # noqa: F811
     wait_until_held(pods[1], hook, "restart-quorum", "is still a learner")
     pods[2].start_etcd()
     pods[2].start_sidecar()
-    assert hook.wait(60) == 0
+    assert exit_code(hook, 60) == 0
     assert [member.get("isLearner", False) for member in bed.members(pods[0])] == [False] * 3
     pods[1].stop(hook=False)
     pods[1].start()
     bed.check(pods, writer)
 
 
+@pytest.mark.every_version
 def test_an_agent_without_credentials_holds_only_for_the_quorum(bed, api, secret):  # noqa: F811
     """Authentication was enabled, and the pods restart to get their credentials. etcd 3.5 and later refuse the member list until then."""
-    pods = list(api.pods.values())
+    pods = api.pods
     wait_until(lambda: all(len(json.loads((pod.data / "usher.json").read_text())["voters"]) == 3 for pod in pods), "all agents know three voters")
     enable_auth(pods[0])
     wait_until(lambda: all(said(pod, "no-user") for pod in pods), "all agents are refused")
     api.delete(pods[2], grace=300)
-    assert start_hook(pods[2]).wait(40) == 0
+    assert exit_code(start_hook(pods[2]), 40) == 0
     pods[2].stop(hook=False)
     api.delete(pods[1], grace=300)
     hook = start_hook(pods[1])
     wait_until_held(pods[1], hook, "restart-quorum", "etcd-2")
     assert_stays_held(hook, 3)
     pods[2].start()
-    assert hook.wait(60) == 0
+    assert exit_code(hook, 60) == 0
 
 
 @pytest.mark.slow
 def test_pods_take_turns_with_tls_and_authentication(bed, secret):  # noqa: F811
     authority = Authority(bed.folder, "ca")
     pods = tls_set(bed, authority, 3, authority.client(), leave="proven", user="root", password_file=secret)
-    with contextlib.closing(KubeApi(bed, pods)) as kube:
+    with KubeApi.of(pods) as kube:
         bed.grow(pods)
         enable_auth(pods[0])
         for pod in pods[1:]:
             kube.delete(pod, grace=300)
         second, first = start_hook(pods[1]), start_hook(pods[2])
-        assert first.wait(60) == 0
+        assert exit_code(first, 60) == 0
         wait_until_held(pods[1], second, "restart-turn", "etcd-2")
         pods[2].stop(hook=False)
         wait_until_held(pods[1], second, "restart-quorum", "etcd-2")
         pods[2].start()
-        assert second.wait(60) == 0
+        assert exit_code(second, 60) == 0

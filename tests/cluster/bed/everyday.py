@@ -1,4 +1,4 @@
-"""Extends the simulated StatefulSet and kubectl with what `kubectl usher replace` and `approve` need: deletions, logs and the permit."""
+"""Extends the simulated StatefulSet and kubectl with what `kubectl usher replace` and `approve` need: deletions and the permit."""
 import contextlib
 import json
 import os
@@ -6,7 +6,7 @@ import pty
 
 import pytest
 
-from .kubectl import Kubectl
+from .kubectl import SUCCESS, TEMPORARY_POD, Kubectl
 from .process import wait_until
 from .stateful_set import StatefulSet
 
@@ -25,16 +25,6 @@ class DeletableSet(StatefulSet):
             pod.uid = None
             self._replace_deleted_claim(pod)
 
-    def find(self, kind, name):
-        found = super().find("persistentvolumeclaims" if kind == "pvcs" else kind, name)
-        if found and kind == "pvcs":
-            found["metadata"]["uid"] = str(next(time for pod, time in self.claimed_at.items() if name == f"data-{pod.name}"))
-        if found and kind == "pods":
-            template = self._stateful_set_object()["spec"]["template"]["spec"]
-            found["spec"]["initContainers"] = template["initContainers"]
-            found["spec"]["containers"] += template["containers"][1:]
-        return found
-
     def _is_wanted(self, pod):
         return super()._is_wanted(pod) and pod not in self.deleted_pods
 
@@ -52,9 +42,7 @@ class DeletableSet(StatefulSet):
 
 
 class EverydayKubectl(Kubectl):
-    """`intercept`, if set, gets the verb and the arguments of each call first. It may return the reply: exit code, stdout and stderr."""
-
-    intercept = None
+    """Allows deletions and patches, and records them in more detail."""
 
     def answer_prompt(self, reply, *arguments, meanwhile=lambda: None):
         keyboard, terminal = pty.openpty()
@@ -68,41 +56,17 @@ class EverydayKubectl(Kubectl):
             os.close(keyboard)
             os.close(terminal)
 
-    def _run(self, verb, arguments, stdin):
-        reply = self.intercept and self.intercept(verb, arguments)
-        if reply:
-            return reply
-        if verb == "logs":
-            return self._logs(arguments)
-        if verb == "delete":
-            return self._delete(arguments)
-        if verb == "patch":
-            return self._patch(json.loads(arguments[-1]))
-        return super()._run(verb, arguments, stdin)
-
-    def _pod(self, name):
-        return next(pod for pod in self.set.pods if name in (pod.name, f"data-{pod.name}"))
-
-    def _logs(self, arguments):
-        log = self._pod(arguments[0]).folder / ("init.log" if "usher-init" in arguments else "sidecar.log")
-        if not log.exists():
-            return 1, b"", b"the container has not started\n"
-        count = int(arguments[-1].removeprefix("--tail="))
-        return 0, b"".join(log.read_bytes().splitlines(keepends=True)[-count:]), b""
-
     def _delete(self, arguments):
-        if "--dry-run=server" not in arguments:
+        if arguments[1] == TEMPORARY_POD:
+            return super()._delete(arguments)
+        if self._find_named(arguments) and "--dry-run=server" not in arguments:
             self.changes.append(f"delete {arguments[0]} {arguments[1]}")
             (self.set.delete_pod if arguments[0] == "pod" else self.set.deleted_claims.add)(self._pod(arguments[1]))
-        return 0, b"", b""
+        return SUCCESS
 
-    def _patch(self, patch):
-        with self.set.api.lock:
-            if patch["metadata"]["resourceVersion"] != self.set.api.config_map["metadata"]["resourceVersion"]:
-                return 1, b"", b"Error from server (Conflict)\n"
-            self.changes.append(f"permit {patch['data']['permit']}")
-            self.set.api.write_record({key: value for key, value in (self.set.record | patch["data"]).items() if value is not None})
-        return 0, b"", b""
+    def _patch(self, arguments):
+        self.changes.append(f"permit {self._patch_record(arguments)['data']['permit']}")
+        return SUCCESS
 
 
 @pytest.fixture(name="install")

@@ -1,10 +1,15 @@
-"""A kubectl for one simulated StatefulSet, and the real plugin on top of it."""
+"""The fake kubectl, for a simulated StatefulSet, and the real plugin on top of it.
+
+tests/charts/test_fake_kubectl.py compares it with the real kubectl."""
+import base64
 import contextlib
 import copy
 import dataclasses
+import fnmatch
 import json
 import marshal
 import os
+import re
 import signal
 import socketserver
 import subprocess
@@ -13,8 +18,11 @@ import tempfile
 import threading
 from pathlib import Path
 
+import yaml
+
 from . import jsonpath
 from .bed import ROOT
+from .kube_api import failure, not_found
 from .process import DIE_WITH_PARENT, wait_until
 
 PLUGIN = ROOT / "plugin/kubectl-usher"
@@ -23,7 +31,7 @@ import marshal, os, socket, sys
 arguments = sys.argv[1:]
 with socket.socket(socket.AF_UNIX) as server:
     server.connect(%r)
-    server.sendall(marshal.dumps((arguments, sys.stdin.buffer.read() if "-i" in arguments or "apply" in arguments else b"")))
+    server.sendall(marshal.dumps((arguments, sys.stdin.buffer.read() if "-i" in arguments or "-f" in arguments else b"")))
     server.shutdown(socket.SHUT_WR)
     reply = marshal.loads(server.makefile("rb").read())
 if isinstance(reply, dict):  # a command to run here, so that its output is not held back
@@ -34,6 +42,29 @@ sys.stderr.buffer.write(err)
 sys.exit(code)
 """
 TEMPORARY_POD = "etcd-errand"
+SUCCESS = 0, b"", b""
+SECRET_VALUE = re.compile(r'go-template={{with .data}}{{with index . "(.*)"}}{{base64decode .}}{{end}}{{end}}')
+
+
+class KubectlError(Exception):
+    """kubectl prints the argument, and exits with 1."""
+
+
+def server_error(answer):
+    return KubectlError(f"Error from server ({answer[1]['reason']}): {answer[1]['message']}")
+
+
+def resource_of(kind):
+    return "persistentvolumeclaims" if kind == "pvc" else kind.removesuffix("s") + "s"
+
+
+def value_of(flag, arguments):
+    return arguments[arguments.index(flag) + 1] if flag in arguments else None
+
+
+def streamed(command, env):
+    """A reply for which kubectl becomes this command."""
+    return {"command": list(map(str, command)), "env": env}
 
 
 @dataclasses.dataclass
@@ -57,7 +88,7 @@ class PluginRun:
         command = [*DIE_WITH_PARENT, "env", "--default-signal=INT", kubectl.plugin, *self.arguments]
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(command, cwd=kubectl.folder, stdin=stdin, stdout=log, stderr=log,
-                                            env={"PATH": f"{kubectl.folder}:{os.environ['PATH']}"}, start_new_session=True)
+                                            env=kubectl.env, start_new_session=True)
 
     @property
     def output(self):
@@ -82,11 +113,14 @@ class Kubectl:
     allowed_changes  the verbs that may change the StatefulSet, its pods or its record. Any other one fails the test
     forbidden        the kinds of objects that `get` may not read
     upload_limit     the number of bytes after which `exec -i` loses its input, without an error
+    intercept        gets the verb and the arguments of each call first. It may return the reply: (exit code, stdout, stderr), or streamed()
+    contexts         the name of another context -> its Kubectl. The current context has the name of the StatefulSet's namespace
     """
 
     def __init__(self, stateful_set):
         self.set, self.folder, self.plugin = stateful_set, stateful_set.folder, PLUGIN
         self.allowed_changes, self.forbidden, self.upload_limit = set(), set(), None
+        self.intercept, self.contexts, self.env = None, {}, {"PATH": f"{self.folder}:{os.environ['PATH']}"}
         self.changes, self.answers, self.errors, self.runs, self.temporary_pod = [], [], [], [], None
         (self.folder / "kubectl").write_text(CLIENT % str(self.folder / "socket"))
         (self.folder / "kubectl").chmod(0o755)
@@ -115,7 +149,8 @@ class Kubectl:
         while arguments[0] in ("--context", "--namespace", "-n"):
             flags[arguments[0]], arguments = arguments[1], arguments[2:]
         try:
-            reply = self._in_namespace(flags.get("--namespace"))._run(arguments[0], arguments[1:], stdin)
+            kubectl = self.contexts.get(flags.get("--context"), self)
+            reply = kubectl._in_namespace(flags.get("--namespace"))._run(arguments[0], arguments[1:], stdin)
         except Exception as error:  # the plugin would take it for an ordinary failure of kubectl
             self.errors.append(f"kubectl {' '.join(arguments)}: {error!r}")
             reply = 1, b"", b""
@@ -126,69 +161,163 @@ class Kubectl:
         return self
 
     def _run(self, verb, arguments, stdin):
-        if verb == "exec":
-            return self._exec(arguments, stdin[:self.upload_limit])
-        if verb == "get" and arguments[0] in self.forbidden:
-            return 1, b"", b"Error from server (Forbidden)\n"
-        if verb == "rollout":
-            self.set.wait_ready()
-        elif verb in ("apply", "wait") or arguments[:2] == ["pod", TEMPORARY_POD]:
-            self._manage_temporary_pod(verb, stdin)
-        elif verb not in ("get", "config", "logs"):
-            self._change(verb, arguments)
-        return 0, (self._get(arguments) if verb == "get" else self.set.namespace if verb == "config" else "").encode(), b""
+        verbs = {"get": self._get, "logs": self._logs, "delete": self._delete, "patch": self._patch, "scale": self._scale, "annotate": self._annotate,
+                 "set": self._set_env, "wait": self._wait, "rollout": self._rollout, "config": self._config,
+                 "exec": lambda words: self._exec(words, stdin[:self.upload_limit]), "apply": lambda _: self._apply(stdin)}
+        try:
+            return (self.intercept and self.intercept(verb, arguments)) or verbs[verb](arguments)
+        except KubectlError as error:
+            return 1, b"", f"{error}\n".encode()
+
+    # -- reading --
+    def _pod(self, name):
+        return next(pod for pod in self.set.pods if name in (pod.name, f"data-{pod.name}"))
+
+    def _find(self, resource, name):
+        if (resource, name) == ("pods", TEMPORARY_POD):
+            return self.temporary_pod and self.temporary_pod.manifest
+        return self.set.find(resource, name)
+
+    def _find_named(self, arguments):
+        """The object of the arguments KIND NAME."""
+        resource, name = resource_of(arguments[0]), arguments[1]
+        found = self._find(resource, name)
+        if not found and "--ignore-not-found" not in arguments:
+            raise server_error(not_found(resource, name))
+        return found
+
+    def _list(self, kinds, label):
+        assert "=" not in (label or ""), "a selector can only name a label"
+        found = [self._find(resource, name) for resource in map(resource_of, kinds.split(",")) for name in [*self.set.names(resource), TEMPORARY_POD]]
+        items = [item for item in found if item and (label is None or label in item["metadata"].get("labels", {}))]
+        return {"items": sorted(items, key=lambda item: (item["kind"], item["metadata"]["name"]))}
 
     def _get(self, arguments):
-        kind, name, template = arguments[0], arguments[1], arguments[-1].split("=", 1)[1]
-        if kind == "secret":
-            return self.set.secret[template.split('"')[1]]
-        if kind == "pods":
-            return jsonpath.render(template, {"items": list(filter(None, (self.set.find("pods", pod.name) for pod in self.set.pods)))})
-        if kind == "configmap":
-            found = self.set.api.config_map if name == self.set.api.config_map["metadata"]["name"] else None
-        else:
-            found = self.set.find(f"{kind}s", name)
-        return jsonpath.render(template, found) if found else ""
+        if arguments[0] in self.forbidden:
+            raise server_error(failure(403, "Forbidden", f"{resource_of(arguments[0])} is forbidden"))
+        found = self._list(arguments[0], value_of("-l", arguments)) if arguments[1].startswith("-") else self._find_named(arguments)
+        output = value_of("-o", arguments)
+        if not found:
+            return SUCCESS
+        if output.startswith("jsonpath="):
+            return 0, jsonpath.render(output.removeprefix("jsonpath="), found).encode(), b""
+        return 0, base64.b64decode(found["data"].get(SECRET_VALUE.fullmatch(output)[1], "")), b""
+
+    def _config(self, arguments):
+        assert arguments[0] in ("current-context", "view")
+        return 0, (self.set.namespace + "\n" * (arguments[0] == "current-context")).encode(), b""
+
+    def _wait(self, arguments):
+        self._find_named(arguments[1].split("/"))
+        return SUCCESS
+
+    def _rollout(self, _):
+        self.set.wait_ready()
+        return SUCCESS
+
+    # -- containers --
+    def _check_container(self, name, container):
+        """Returns False if the pod has no node."""
+        spec = self._find_named(["pod", name])["spec"]
+        if container not in [one["name"] for one in spec.get("initContainers", []) + spec["containers"]]:
+            raise KubectlError(f"error: container {container} is not valid for pod {name}")
+        return name == TEMPORARY_POD or "nodeName" in spec
+
+    def _logs(self, arguments):
+        name, container = arguments[0], value_of("-c", arguments)
+        if not self._check_container(name, container):
+            return SUCCESS
+        log = self._pod(name).folder / {"usher-init": "init.log", "usher": "sidecar.log", "etcd": "etcd.log"}[container]
+        if not log.exists():
+            raise server_error(failure(400, "BadRequest", f'container "{container}" in pod "{name}" is waiting to start'))
+        count = int(arguments[-1].removeprefix("--tail="))
+        return 0, b"".join(log.read_bytes().splitlines(keepends=True)[-count:]), b""
+
+    def exec_target(self, arguments):
+        """The pod in which `exec ARGUMENTS` runs the agent, and the agent's arguments. The agent is the only program in any container."""
+        options, (program, *words) = arguments[:arguments.index("--")], arguments[arguments.index("--") + 1:]
+        name, container = next(word for word in options if not word.startswith("-")), value_of("-c", options) or "etcd"
+        if not self._check_container(name, container):
+            raise server_error(failure(400, "BadRequest", f"pod {name} does not have a host assigned"))
+        if container == "etcd" or program != "etcd-usher":
+            raise KubectlError(f'error: Internal error occurred: exec: "{program}": executable file not found in $PATH')
+        if name != TEMPORARY_POD and self.set.agent_container(self._pod(name)) != container:
+            raise KubectlError(f'error: unable to upgrade connection: container not found ("{container}")')
+        return self.temporary_pod if name == TEMPORARY_POD else self._pod(name), words
 
     def _exec(self, arguments, stdin):
-        name, container, words = arguments[arguments.index("-c") - 1], arguments[arguments.index("-c") + 1], arguments[arguments.index("--") + 2:]
-        pod = next((pod for pod in self.set.pods if pod.name == name), None)
-        if name == TEMPORARY_POD and self.temporary_pod:
-            done = self.set.exec(self.temporary_pod, *words, stdin=stdin)
-        elif self.set.agent_container(pod) == container:
-            done = self.set.exec(pod, *words, stdin=stdin)
-        else:
-            return 1, b"", f'error: unable to upgrade connection: container not found ("{container}")\n'.encode()
+        pod, words = self.exec_target(arguments)
+        if any(word.startswith("--listen-for=") for word in words):  # the source has to connect while preflight holds the peer port open
+            return streamed(*self.set.command(pod, *words))
+        done = self.set.exec(pod, *words, stdin=stdin)
         if words[0] == "restore" and done.stdout.startswith(b"{"):
             self.answers.append(json.loads(done.stdout))
         return done.returncode, done.stdout, done.stderr + (f"command terminated with exit code {done.returncode}\n".encode() if done.returncode else b"")
 
-    def _manage_temporary_pod(self, verb, manifest):
-        """It has the name and the settings of the first pod, an empty volume, and no etcd."""
-        if verb == "delete":
-            self.temporary_pod = None
-        elif verb == "apply":
-            assert json.loads(manifest)["metadata"]["name"] == TEMPORARY_POD
-            pod = copy.copy(self.set.pods[0])
-            pod.folder = Path(tempfile.mkdtemp(dir=self.folder))
-            pod.data, pod.plan, pod.env_extra = pod.folder / "data", pod.folder / "plan", {}
-            pod.data.mkdir()
-            pod.new_life()
-            pod.env_extra = self.set.environment(pod)
-            self.temporary_pod = pod
+    # -- changes --
+    def _apply(self, text):
+        """The temporary pod has the name and the settings of the first pod, an empty volume, and no etcd."""
+        manifest = json.loads(text)
+        assert manifest["metadata"]["name"] == TEMPORARY_POD
+        pod = copy.copy(self.set.pods[0])
+        pod.folder, pod.manifest = Path(tempfile.mkdtemp(dir=self.folder)), manifest | {"status": {"phase": "Running"}}
+        pod.data, pod.plan, pod.env_extra = pod.folder / "data", pod.folder / "plan", {}
+        pod.data.mkdir()
+        pod.new_life()
+        pod.env_extra = self.set.environment(pod)
+        self.temporary_pod = pod
+        return SUCCESS
 
-    def _change(self, verb, arguments):
+    def _delete(self, arguments):
+        assert arguments[:2] == ["pod", TEMPORARY_POD], "the plugin must not delete this"
+        self._find_named(arguments)
+        self.temporary_pod = None
+        return SUCCESS
+
+    def _record_change(self, verb):
         assert verb in self.allowed_changes, "the plugin must not change this"
         self.changes.append(verb)
-        if verb == "scale":
-            self.set.replicas = int(arguments[-1].removeprefix("--replicas="))
-        elif verb == "patch":
-            with self.set.api.lock:
-                self.set.api.write_record({**self.set.record, "permit": arguments[-1].split("permit: ")[1].rstrip("}")})
+
+    def _scale(self, arguments):
+        self._find_named(arguments)
+        self._record_change("scale")
+        self.set.replicas = int(arguments[-1].removeprefix("--replicas="))
+        return SUCCESS
+
+    def _patch_record(self, arguments):
+        """Returns the patch."""
+        assert arguments[0] == "configmap" and "--type=merge" in arguments
+        self._find_named(arguments)
+        patch = yaml.safe_load(value_of("-p", arguments))
+        answer = self.set.api.patch_record(patch)
+        if answer[0] != 200:
+            raise server_error(answer)
+        return patch
+
+    def _patch(self, arguments):
+        self._record_change("patch")
+        self._patch_record(arguments)
+        return SUCCESS
+
+    def _annotate(self, arguments):
+        words = [word for word in arguments if word != "--overwrite"]
+        self._find_named(words)
+        assert words != arguments or not any("=" in word for word in words), "without --overwrite, the command cannot be repeated"
+        self._record_change("annotate")
+        return assign(self.set.annotations, words[2:])
+
+    def _set_env(self, arguments):
+        assert arguments[0] == "env" and arguments[3] == "-c" and all(fnmatch.fnmatch(name, arguments[4]) for name in ("usher", "usher-init"))
+        self._find_named(arguments[1:])
+        self._record_change("set")
+        return assign(self.set.env, arguments[5:])
+
+
+def assign(values, words):
+    """KEY=VALUE sets a key, and KEY- removes it."""
+    for word in words:
+        if "=" in word:
+            values.update([word.split("=", 1)])
         else:
-            values = {"set": self.set.env, "annotate": self.set.annotations}[verb]
-            for argument in arguments[arguments.index("etcd") + 1:]:
-                if "=" in argument:
-                    values.update([argument.split("=", 1)])
-                elif argument.endswith("-"):
-                    values.pop(argument[:-1], None)
+            values.pop(word.removesuffix("-"), None)
+    return SUCCESS

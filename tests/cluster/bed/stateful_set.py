@@ -1,6 +1,7 @@
 """A StatefulSet of real processes. This module simulates the controller, the kubelet and the API server; kubectl.py adds kubectl.
 
 The agent, the launcher and etcd are real, and are configured through the environment, as in the chart."""
+import base64
 import functools
 import json
 import os
@@ -12,10 +13,11 @@ import uuid
 import pytest
 
 from .bed import etcd_binary
-from .kube_api import KubeApi
+from .kube_api import KubeApi, failure, pod_object, stateful_set_object
 from .process import Process, wait_until
 
 RECORD = "etcd-usher"
+CLUSTER_ID = "etcd-usher.io/cluster-id"
 # In Kubernetes the agent accepts only a data directory on a mounted volume.
 MOUNT = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--mount", "sh", "-c", 'mount --rbind "$0" "$0" && exec "$@"']
 
@@ -37,27 +39,64 @@ def kill_with(command, container):
     command.kill()
 
 
+def merged(target, patch):
+    """A JSON merge patch (RFC 7386)."""
+    if not isinstance(patch, dict):
+        return patch
+    result = {**target, **{key: merged(target.get(key, {}), value) for key, value in patch.items()}}
+    return {key: value for key, value in result.items() if value is not None}
+
+
+def pod_template(env, secret=(), native_sidecar=True):
+    variables = [{"name": name, "value": value} for name, value in env.items()]
+    variables += [{"name": name, "valueFrom": {"secretKeyRef": {"name": "credentials", "key": name}}} for name in secret]
+    agent, init, etcd = {"name": "usher", "image": "etcd-usher", "env": variables}, {"name": "usher-init", "env": variables}, {"name": "etcd"}
+    spec = {"initContainers": [agent], "containers": [etcd]} if native_sidecar else {"initContainers": [init], "containers": [etcd, agent]}
+    return {"metadata": {"labels": {"app": "etcd"}}, "spec": spec}
+
+
+def stateful_set_spec(replicas, template):
+    return {"replicas": replicas, "podManagementPolicy": "Parallel", "serviceName": "etcd", "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
+            "template": template}
+
+
 class ApiServer(KubeApi):
-    """Adds the set record, a ConfigMap with compare-and-swap, and takes all other objects from the StatefulSet."""
+    """Adds the set record, a ConfigMap with compare-and-swap, and takes all other objects from the StatefulSet.
+
+    The record is served under any name, so that a test can tell the requests of one pod from those of the others."""
 
     def __init__(self, stateful_set, address):
-        super().__init__(stateful_set, ip=address)
+        super().__init__(stateful_set.bed, ip=address)
         self.stateful_set, self.lock, self.triggers, self.write_faults = stateful_set, threading.RLock(), {}, {}
-        self.config_map = {"kind": "ConfigMap", "apiVersion": "v1", "data": {},
-                           "metadata": {"name": RECORD, "uid": str(uuid.uuid4()), "resourceVersion": "1"}}
-        self.server.socket.do_handshake_on_connect = False  # or one slow client would hold up all others
-        self.server.handle_error = lambda *_: None  # killed agents reset their connections
+        self.config_map = {"kind": "ConfigMap", "apiVersion": "v1", "metadata": {"name": RECORD, "uid": str(uuid.uuid4()), "resourceVersion": "1"}}
         (self.folder / "namespace").write_text(stateful_set.namespace)
 
-    def write_record(self, data):
+    def update_record(self, config_map):
+        """Returns the status code and the body. The UID and the resourceVersion in `config_map` are preconditions."""
         with self.lock:
-            version = int(self.config_map["metadata"]["resourceVersion"]) + 1
-            self.config_map = {**self.config_map, "metadata": {**self.config_map["metadata"], "resourceVersion": str(version)}, "data": data}
+            given, current = config_map["metadata"], self.config_map["metadata"]
+            if any(given.get(key, current[key]) != current[key] for key in ("uid", "resourceVersion")):
+                return failure(409, "Conflict", f'Operation cannot be fulfilled on configmaps "{RECORD}": the object has been modified',
+                               name=RECORD, kind="configmaps")
+            updated = merged(self.config_map, {"data": None, "metadata": {"annotations": None}})
+            updated = merged(updated, {"data": config_map.get("data") or None, "metadata": {"annotations": given.get("annotations") or None}})
+            if updated != self.config_map:
+                self.config_map = merged(updated, {"metadata": {"resourceVersion": str(int(current["resourceVersion"]) + 1)}})
+            return 200, self.config_map
+
+    def patch_record(self, patch):
+        with self.lock:
+            return self.update_record(merged(self.config_map, patch))
+
+    def write_record(self, data):
+        """Replaces the data, and with it the annotation that repeats the cluster ID."""
+        self.update_record({"metadata": {"annotations": merged({}, {CLUSTER_ID: data.get("cluster-id")})}, "data": data})
 
     def recreate_record(self, data):
         """As `kubectl replace --force`: the ConfigMap gets a new UID."""
         with self.lock:
-            self.config_map["metadata"]["uid"] = str(uuid.uuid4())
+            version = int(self.config_map["metadata"]["resourceVersion"]) + 1
+            self.config_map = merged(self.config_map, {"metadata": {"uid": str(uuid.uuid4()), "resourceVersion": str(version)}})
             self.write_record(data)
 
     def when_request_is(self, state, action):
@@ -69,27 +108,20 @@ class ApiServer(KubeApi):
         self.write_faults[state] = code, is_stored
 
     def _replace(self, config_map):
-        state = json.loads(config_map["data"].get("restore", "{}")).get("state")
+        state = json.loads(config_map.get("data", {}).get("restore", "{}")).get("state")
         code, is_stored = self.write_faults.pop(state, (None, True))
         answer = self._store(config_map) if is_stored else None
         return answer if code is None else (code, {"kind": "Status", "code": code})
 
     def _store(self, config_map):
         with self.lock:
-            if config_map["metadata"]["resourceVersion"] != self.config_map["metadata"]["resourceVersion"]:
-                return 409, {"kind": "Status", "reason": "Conflict", "code": 409}
-            self.write_record(config_map["data"])
-            stored = self.config_map
-            self.triggers.pop(self.stateful_set.request.get("state"), lambda: None)()
-            return 200, stored
+            code, body = self.update_record(config_map)
+            if code == 200:
+                self.triggers.pop(self.stateful_set.request.get("state"), lambda: None)()
+            return code, body
 
-    def _answer(self, path):
-        kind, name = path.split("?")[0].split("/")[-2:]
-        if kind == "configmaps":
-            with self.lock:
-                return 200, self.config_map
-        found = self.stateful_set.find(kind, name)
-        return (200, found) if found else (404, {"kind": "Status", "reason": "NotFound", "details": {"name": name, "kind": kind}, "code": 404})
+    def _find(self, resource, name):
+        return self.stateful_set.find(resource, RECORD if resource == "configmaps" else name)
 
     def _handler(self):
         replace = self._replace
@@ -134,7 +166,7 @@ class StatefulSet:
             kubelet.join(60)
         for command in self.commands:
             command.kill()
-        self.api.__exit__()
+        self.api.close()
 
     # -- what a test does --
     def start(self):
@@ -167,7 +199,7 @@ class StatefulSet:
 
     @property
     def record(self):
-        return self.api.config_map["data"]
+        return self.api.config_map.get("data", {})
 
     @property
     def request(self):
@@ -176,11 +208,15 @@ class StatefulSet:
     def is_ready(self, pod):
         return pod in self.running and pod not in self.terminating and pod.probe()[0] == 200
 
+    def command(self, pod, *words):
+        """The command line and the environment of `etcd-usher WORDS` in the agent's container."""
+        return [*pod.wrap, *MOUNT, pod.folder, pod.usher, *map(str, words)], {"PATH": os.environ["PATH"], **pod.env_extra}
+
     def exec(self, pod, *words, stdin=b""):
         """`etcd-usher WORDS` in the agent's container. As in Kubernetes, the command is killed when that container exits."""
         container = self.running.get(pod, {}).get(self.agent_container(pod))
-        command = subprocess.Popen([*pod.wrap, *MOUNT, pod.folder, pod.usher, *map(str, words)], env={"PATH": os.environ["PATH"], **pod.env_extra},
-                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        line, env = self.command(pod, *words)
+        command = subprocess.Popen(line, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         self.commands.append(command)
         if container is not None:
             threading.Thread(target=kill_with, args=(command, container), daemon=True).start()
@@ -240,8 +276,8 @@ class StatefulSet:
             pod.start_etcd()
 
     def _terminate(self, pod):
-        self.terminating.add(pod)
         self.api.delete(pod)
+        self.terminating.add(pod)
         if pod.etcd is not None and pod.etcd.is_running:
             subprocess.run([pod.launcher, "leave"], env=pod.env_extra, capture_output=True, timeout=120)
         for process in filter(None, (pod.etcd, pod.sidecar, pod.starting)):
@@ -253,35 +289,39 @@ class StatefulSet:
     def existing_pods(self):
         return [pod for pod in self.pods if pod in self.running or self._is_wanted(pod)]
 
-    def find(self, kind, name):
+    def names(self, resource):
+        return {"pods": [pod.name for pod in self.pods], "statefulsets": ["etcd"]}.get(resource, [])
+
+    def find(self, resource, name):
         pod = next((pod for pod in self.pods if name in (pod.name, f"data-{pod.name}")), None)
-        if kind == "statefulsets" and name == "etcd":
+        if resource == "statefulsets" and name == "etcd":
             return self._stateful_set_object()
-        if kind == "pods" and pod in self.existing_pods():
+        if resource == "pods" and pod in self.existing_pods():
             return self._pod_object(pod)
-        if kind == "persistentvolumeclaims" and pod:
+        if resource == "persistentvolumeclaims" and pod:
             created = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self.claimed_at[pod]))
-            return {"kind": "PersistentVolumeClaim", "metadata": {"name": name, "creationTimestamp": created}, "status": {"phase": "Bound"}}
+            return {"kind": "PersistentVolumeClaim", "metadata": {"name": name, "uid": str(self.claimed_at[pod]), "creationTimestamp": created},
+                    "status": {"phase": "Bound"}}
+        if resource == "configmaps" and name == RECORD:
+            with self.api.lock:
+                return self.api.config_map
+        if resource == "secrets" and name == "credentials":
+            return {"kind": "Secret", "metadata": {"name": name}, "data": {key: base64.b64encode(text.encode()).decode() for key, text in self.secret.items()}}
         return None
 
     def _stateful_set_object(self):
-        env = [{"name": name, "value": value} for name, value in self.env.items()]
-        env += [{"name": name, "valueFrom": {"secretKeyRef": {"name": "credentials", "key": name}}} for name in self.secret]
-        agent, init, etcd = {"name": "usher", "image": "etcd-usher", "env": env}, {"name": "usher-init", "env": env}, {"name": "etcd"}
-        containers = {"initContainers": [agent], "containers": [etcd]} if self.native_sidecar else {"initContainers": [init], "containers": [etcd, agent]}
-        spec = {"replicas": self.replicas, "podManagementPolicy": "Parallel", "serviceName": "etcd", "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
-                "template": {"metadata": {"labels": {"app": "etcd"}}, "spec": containers}, **self.spec}
-        return {"kind": "StatefulSet", "metadata": {"name": "etcd", "uid": self.uid, "annotations": self.annotations}, "spec": spec,
-                "status": {"replicas": len(self.existing_pods()), "readyReplicas": sum(map(self.is_ready, self.pods))}}
+        spec = stateful_set_spec(self.replicas, pod_template(self.env, self.secret, self.native_sidecar)) | self.spec
+        return stateful_set_object({"name": "etcd", "namespace": self.namespace, "uid": self.uid, "annotations": self.annotations}, spec,
+                                   created=len(self.existing_pods()), ready=sum(map(self.is_ready, self.pods)))
 
     def _pod_object(self, pod):
-        owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "etcd", "uid": self.uid, "controller": True}
-        metadata = {"name": pod.name, "uid": pod.uid or "pending", "ownerReferences": [owner]}
-        if pod in self.terminating:
-            metadata |= {"deletionTimestamp": self.api.ending.get(pod.name), "deletionGracePeriodSeconds": self.api.grace_s}
-        spec = {"terminationGracePeriodSeconds": self.api.grace_s, "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": f"data-{pod.name}"}}],
-                "containers": [{"name": "etcd", "command": [str(pod.launcher)], "volumeMounts": [{"name": "data", "mountPath": str(pod.data)}]}]}
+        metadata = {"name": pod.name, "uid": pod.uid or "pending", **(self.api.deletions.get(pod.uid, {}) if pod in self.terminating else {})}
+        spec = pod_template(self.env, self.secret, self.native_sidecar)["spec"]
+        spec["containers"][0] |= {"command": [str(pod.launcher)], "volumeMounts": [{"name": "data", "mountPath": str(pod.data)}]}
+        spec |= {"terminationGracePeriodSeconds": self.api.grace_s, "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": f"data-{pod.name}"}}]}
         if pod not in self.unschedulable:
             spec["nodeName"] = f"node-of-{pod.name}"
-        status = {"phase": "Running" if pod in self.running else "Pending", "conditions": [{"type": "Ready", "status": str(self.is_ready(pod))}]}
-        return {"kind": "Pod", "metadata": metadata, "spec": spec, "status": status}
+        found = pod_object({"name": "etcd", "uid": self.uid}, metadata, spec, self.is_ready(pod))
+        if pod not in self.running:
+            found["status"]["phase"] = "Pending"
+        return found
