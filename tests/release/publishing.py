@@ -52,8 +52,8 @@ class Publisher:
             "GITHUB_REPOSITORY": REPOSITORY, "GITHUB_REF_NAME": f"v{VERSION}", "RELEASE_REGISTRY": f"127.0.0.1:{self.port}", "RELEASE_IMAGES": str(IMAGES),
             "RELEASE_KEY": str(folder / "cosign.key"), "COSIGN_PASSWORD": "", "COMMIT": revision_of(IMAGES / "amd64.tar")}
         self.run("cosign", "generate-key-pair")
-        # Even with --offline, `cosign verify` downloads Sigstore's trust root, unless a part of it is overridden.
-        self.env["SIGSTORE_REKOR_PUBLIC_KEY"] = str(folder / "cosign.pub")
+        # Even with a key, `cosign verify` downloads Sigstore's trust root, unless it is given one.
+        self.run("cosign", "trusted-root", "create", "--out", "trusted-root.json")
         with open(folder / "registry.log", "wb") as log:
             self.registry = subprocess.Popen([tool("crane"), "registry", "serve", "--address", f"127.0.0.1:{self.port}"], stdout=log, stderr=log, env=self.env)
 

@@ -12,7 +12,7 @@ from publishing import IMAGES, REPOSITORY, VERSION, revision_of, run
 CHECKOUT_IMAGE = "ghcr.io/etcd-usher/etcd-usher"
 ARTIFACTS = ("", "/charts/etcd", "/charts/etcd-usher")
 # The test's signatures are not in a transparency log.
-OFFLINE = ("--key", "cosign.pub", "--insecure-ignore-tlog", "--offline")
+OFFLINE = ("--key", "cosign.pub", "--insecure-ignore-tlog", "--trusted-root", "trusted-root.json", "--new-bundle-format")
 
 
 def digests(published):
@@ -37,6 +37,7 @@ def test_the_checksums_cover_every_file(published):
 
 def test_everything_is_signed(published):
     verify_signatures(published)
+    assert json.loads((published.files / "SHA256SUMS.bundle").read_text())["mediaType"].startswith("application/vnd.dev.sigstore.bundle")
 
 
 @pytest.mark.parametrize("architecture, machine, emulator", [("amd64", "X86-64", []), ("arm64", "AArch64", ["qemu-aarch64-static"])])
@@ -99,7 +100,7 @@ def test_a_repeated_run_completes_the_release_and_replaces_nothing(published, tm
     before, checksums = digests(published), (published.files / "SHA256SUMS").read_text()
     # As after an interruption: the last chart, the image's signature and the files are missing.
     published.run("crane", "delete", f"{published.image}/charts/etcd:{VERSION}")
-    published.run("crane", "delete", f"{published.image}:{before[0].replace(':', '-')}.sig")
+    published.run("crane", "delete", f"{published.image}:{before[0].replace(':', '-')}")
     shutil.rmtree(published.files)
     published.make("release-publish", RELEASE_IMAGES=relabelled(published, tmp_path, "rebuilt=yes"))
     assert digests(published) == before and (published.files / "SHA256SUMS").read_text() == checksums
