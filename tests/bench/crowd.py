@@ -81,24 +81,27 @@ CROWDS = {"slow": (be_slow, "2,000 slow clients at the port"), "eager": (be_eage
 def measure(kind, bare, seconds):
     sys.path[:0] = [str(Path(__file__).resolve().parents[1] / "cluster")]
     from bed import Bed
+    from measure import Run
     from probes import CLIENT_CPU, SERVER_CPU, ask, memory_mib, pin
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     bed = Bed("3.5")
-    others = [subprocess.Popen([bare, "wait"], stdin=subprocess.DEVNULL)]  # it shares the libraries' pages, as in (e)
+    others = [subprocess.Popen([bare, "wait"], stdin=subprocess.DEVNULL)]  # the reference for memory; it and the sidecar share the libraries' pages
     try:
         pod = bed.grow(bed.set(1, leave="asked"))[0]
         pid = pod.sidecar.popen.pid
         pin(pid, SERVER_CPU)
         others.append(subprocess.Popen(["taskset", "-c", CLIENT_CPU, sys.executable, __file__, kind, pod.ip, str(seconds + 30)]))
         time.sleep(5)  # all have come, and the first have come back
-        answers, memory, end = [], 0, time.monotonic() + seconds
+        answers, execs_ms, memory, end = [], [], (0, 0), time.monotonic() + seconds
         while time.monotonic() < end:
             answers.append(ask(pod.ip, PORT, "/readyz"))
             if len(answers) % 20 == 1:
-                memory = max(memory, memory_mib(pid)[0])
+                memory = max(memory, (memory_mib(pid)[0], memory_mib(others[0].pid)[0]))
+                execs_ms.append(Run(["etcdctl", f"--endpoints={pod.client}", "endpoint", "health"]).wall_ms)
             time.sleep(0.01)
         assert others[-1].poll() is None, "the crowd went home"
-        print(json.dumps({"ms": [taken * 1000 for taken, _ in answers], "codes": collections.Counter(code for _, code in answers), "memory": memory}))
+        print(json.dumps({"ms": [taken * 1000 for taken, _ in answers], "codes": collections.Counter(code for _, code in answers), "memory": memory,
+                          "execs_ms": execs_ms}))
     finally:
         for other in others:
             other.kill()
@@ -107,6 +110,7 @@ def measure(kind, bare, seconds):
 
 
 def crowd(table, bare, seconds):
+    import goals
     from measure import percentile
     for kind, (_, who) in CROWDS.items():
         if os.geteuid() != 0:
@@ -116,9 +120,9 @@ def crowd(table, bare, seconds):
                               timeout=seconds + 120)
         found = json.loads(done.stdout.splitlines()[-1])
         p99 = percentile(found["ms"], 0.99)
-        table.add("n", f"/readyz with {who}, p99", [p99], value=p99, goal=100, unit="ms")
+        table.ratio("n", f"/readyz with {who}, p99 / etcdctl endpoint health", [p99], found["execs_ms"], goals.PROBE_UNDER_LOAD[kind], "ms")
         table.add("n", "... probes that got no answer", [len(found["ms"]) - found["codes"].get("200", 0)], unit=f"of {len(found['ms'])}")
-        table.add("n", "... sidecar meanwhile, PSS", [found["memory"]], value=found["memory"], goal=8, unit="MiB")
+        table.ratio("n", "... sidecar meanwhile, PSS / the bare program", found["memory"][:1], found["memory"][1:], goals.PSS_UNDER_LOAD, "MiB")
 
 
 if __name__ == "__main__":

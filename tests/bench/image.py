@@ -2,12 +2,12 @@
 import gzip
 import subprocess
 import tempfile
-import time
 from unittest import mock
 
+import goals
 from bed.bed import BUILD, ROOT
-from measure import Run, middle
-from probes import apart_from, cpu_percent, memory_mib
+from measure import Run, member_list, middle
+from probes import apart_from, idle_costs
 
 STATIC = ROOT / "build/static"
 
@@ -20,16 +20,12 @@ def compressed_mb(build):
     return len(gzip.compress(packed)) / 1e6
 
 
-def idle(pod, build, seconds):
-    """PSS in MiB, and CPU in % of a core, of the one sidecar that runs: no other shares its pages."""
+def idle(pod, build, seconds, bare):
+    """The Cost of the one sidecar that runs, and of the bare program."""
     with mock.patch("bed.bed.USHER", build / "etcd-usher"):
         pod.start_sidecar()
     pod.wait_ready()
-    time.sleep(3)
-    share = cpu_percent(pod.sidecar.popen.pid, seconds)
-    pss, _, _ = memory_mib(pod.sidecar.popen.pid)
-    pod.sidecar.stop()
-    return pss, share
+    return idle_costs(pod, seconds, bare)
 
 
 def init(pod, build):
@@ -38,20 +34,22 @@ def init(pod, build):
     return run
 
 
-def compare(table, pods, times, idle_s):
+def compare(table, pods, times, idle_s, bare):
     subprocess.run(["make", "FLAVOUR=static", "all"], cwd=ROOT, check=True)
     for pod in pods:
         pod.sidecar.stop()
     pod = pods[2]  # no leader: the others go on without it
-    idling = list(zip(*[(idle(pod, STATIC, idle_s), idle(pod, BUILD, idle_s)) for _ in range(3)]))
-    memory, shares = [[pss for pss, _ in some] for some in idling], [[share for _, share in some] for some in idling]
+    static, shared = zip(*[(idle(pod, STATIC, idle_s, bare), idle(pod, BUILD, idle_s, bare)) for _ in range(3)])
     pod.etcd.kill()
     with apart_from(pods[:2]):
-        runs = list(zip(*[(init(pod, STATIC), init(pod, BUILD)) for _ in range(times)]))
-    starts, work = [[run.wall_ms for run in some] for some in runs], [[run.cpu_ms for run in some] for some in runs]
-    sizes = [[compressed_mb(build)] for build in (STATIC, BUILD)]
-    for what, (ours, shared), goal, unit in (("init where data exists", starts, 10, "ms"), ("init's CPU (the rest is etcd's answers)", work, None, "ms"),
-                                             ("sidecar at idle, PSS", memory, 5.5, "MiB"), ("sidecar at idle, CPU of one core", shares, 0.05, "%"),
-                                             ("compressed", sizes, 4, "MB")):
-        ratio = middle(ours) / middle(shared)
-        table.add("l", f"image, {what}: {ratio:.2f} of that with shared libraries", ours, shared, middle(ours), goal, unit=unit)
+        starts = list(zip(*[(init(pod, STATIC), member_list(pods[:2]), init(pod, BUILD)) for _ in range(times)]))
+    idling = [*zip(*static), [sidecar for sidecar, _ in shared]]
+    for what, reference, samples, field, goal, unit in (
+            ("init where data exists, wall", "etcdctl member list", starts, "wall_ms", goals.IMAGE_INIT, "ms"),
+            ("init where data exists, CPU", "etcdctl member list", starts, "cpu_ms", None, "ms"),
+            ("sidecar at idle, PSS", "the bare program", idling, "pss_mib", goals.IMAGE_IDLE_PSS, "MiB"),
+            ("sidecar at idle, CPU of one core", "the bare program", idling, "cpu_percent", goals.IDLE_CPU, "%")):
+        ours, theirs, with_shared = ([getattr(sample, field) for sample in some] for some in samples)
+        table.ratio("l", f"image, {what} / {reference} ({middle(ours) / middle(with_shared):.2f} of that with shared libraries)", ours, theirs, goal, unit)
+    ours_mb, shared_mb = compressed_mb(STATIC), compressed_mb(BUILD)
+    table.add("l", f"image, compressed: {ours_mb / shared_mb:.2f} of that with shared libraries", [ours_mb], [shared_mb], ours_mb, 4, unit="MB")

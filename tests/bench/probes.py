@@ -1,4 +1,5 @@
 """(d) probes against etcd's own and against `etcdctl endpoint health`, (e) what the sidecar costs while nothing happens."""
+import collections
 import contextlib
 import os
 import re
@@ -8,11 +9,15 @@ import time
 import http.client
 from pathlib import Path
 
+import goals
 from bed.process import wait_until
 from measure import Run, percentile
 
 PACED = Path(__file__).with_name("paced.lua")
 SERVER_CPU, CLIENT_CPU = "0", str((os.cpu_count() or 1) - 1)
+QUORUM_READ_S = 2.5  # HEALTH_QUORUM_READ_MS
+SETTLE_S = 3
+Cost = collections.namedtuple("Cost", "cpu_percent pss_mib private_mib rss_mib")
 
 
 # -- (e) --
@@ -25,33 +30,45 @@ def cpu_ns(pid):
     return sum(int((task / "schedstat").read_text().split()[0]) for task in Path(f"/proc/{pid}/task").iterdir())
 
 
-def cpu_percent(pid, seconds):
-    began, before = time.perf_counter(), cpu_ns(pid)
+def cpu_percent(pids, seconds):
+    began, before = time.perf_counter(), [cpu_ns(pid) for pid in pids]
     time.sleep(seconds)
-    return (cpu_ns(pid) - before) / 1e9 / (time.perf_counter() - began) * 100
+    return [(cpu_ns(pid) - used) / 1e9 / (time.perf_counter() - began) * 100 for pid, used in zip(pids, before)]
 
 
-def cost_alone(pid, seconds):
-    time.sleep(3)
-    return cpu_percent(pid, seconds), *memory_mib(pid)
+@contextlib.contextmanager
+def bare_polling(bare, pod):
+    """Yields the PID of the bare program, which sends the pod's etcd as many requests as an idle sidecar."""
+    with subprocess.Popen([bare, "poll", *(f"http://{pod.client}/v3/{path}" for path in ("maintenance/status", "cluster/member/list"))]) as process:
+        try:
+            time.sleep(SETTLE_S)
+            yield process.pid
+            assert process.poll() is None, "a request of the bare program failed"
+        finally:
+            process.kill()
+
+
+def idle_costs(pod, seconds, bare):
+    """Returns the Cost of the pod's sidecar and of the bare program, and stops the sidecar. No other sidecar may be running.
+
+    CPU time is measured in the same seconds, so that other load affects both. Memory is read while each runs alone, because they would share pages."""
+    sidecar = pod.sidecar.popen.pid
+    with bare_polling(bare, pod) as pid:
+        sidecar_cpu, bare_cpu = cpu_percent([sidecar, pid], seconds)
+    ours = Cost(sidecar_cpu, *memory_mib(sidecar))
+    pod.sidecar.stop()
+    with bare_polling(bare, pod) as pid:
+        return ours, Cost(bare_cpu, *memory_mib(pid))
 
 
 def idle(table, pods, seconds, bare):
-    """One sidecar, and then a program that only loads the libraries and sends as many requests. Each runs alone, so that nothing shares its pages."""
     for pod in pods[1:]:
         pod.sidecar.stop()
-    share, pss, dirty, resident = cost_alone(pods[0].sidecar.popen.pid, seconds)
-    pods[0].sidecar.stop()
-    empty = subprocess.Popen([bare, "poll", *(f"http://{pods[0].client}/v3/{path}" for path in ("maintenance/status", "cluster/member/list"))])
-    try:
-        empty_share, empty_pss, empty_dirty, _ = cost_alone(empty.pid, seconds)
-    finally:
-        empty.kill()
-        empty.wait()
-    table.add("e", "sidecar at idle, PSS; against a bare program", [pss], [empty_pss], value=pss, goal=8, unit="MiB")
-    table.add("e", "sidecar at idle, RSS (PSS depends on who shares the libraries)", [resident], unit="MiB")
-    table.add("e", "sidecar at idle, Private_Dirty; against a bare program", [dirty], [empty_dirty], dirty, 2.5, unit="MiB")
-    table.add("e", "sidecar at idle, CPU of one core; against a bare program", [share], [empty_share], value=share, goal=0.05, unit="%")
+    ours, theirs = idle_costs(pods[0], seconds, bare)
+    table.ratio("e", "sidecar at idle, PSS / the bare program", [ours.pss_mib], [theirs.pss_mib], goals.IDLE_PSS, "MiB")
+    table.ratio("e", "sidecar at idle, RSS (PSS depends on who shares the libraries)", [ours.rss_mib], [theirs.rss_mib], None, "MiB")
+    table.ratio("e", "sidecar at idle, Private_Dirty / the bare program", [ours.private_mib], [theirs.private_mib], goals.IDLE_PRIVATE, "MiB")
+    table.ratio("e", "sidecar at idle, CPU of one core / the bare program", [ours.cpu_percent], [theirs.cpu_percent], goals.IDLE_CPU, "%")
     for pod in pods:
         pod.start_sidecar()
         pod.wait_ready()
@@ -141,22 +158,24 @@ def lost_quorum(table, pods):
     """Two of three etcds die: how long probes take to answer, and after how long the answer is `not ready`. The slowest of some hundred shows the machine more than
     the server, so a timer runs beside them: how late it is, that late is anybody."""
     alive = pods[0]
-    took, late, turned = {"ours": [], "theirs": []}, [], {}
+    took, late, turned = {"ours": [], "theirs": [], "livez": []}, [], {}
     began = [0.0]
 
-    def watch(name, host, port, path):
+    def watch(*probes):
         while time.perf_counter() - began[0] < 12:
-            seconds, status = ask(host, port, path)
-            took[name].append(seconds * 1000)
-            if status != 200 and name not in turned:
-                turned[name] = time.perf_counter() - began[0]
-            slept = time.perf_counter()
-            time.sleep(0.02)
-            late.append((time.perf_counter() - slept - 0.02) * 1000)
+            for name, port, path in probes:
+                seconds, status = ask(alive.ip, port, path)
+                took[name].append(seconds * 1000)
+                if status != 200 and name not in turned:
+                    turned[name] = time.perf_counter() - began[0]
+                slept = time.perf_counter()
+                time.sleep(0.01)
+                late.append((time.perf_counter() - slept - 0.01) * 1000)
 
     began[0] = time.perf_counter()
-    threads = [threading.Thread(target=watch, args=("ours", alive.ip, 2383, "/readyz")),
-               threading.Thread(target=watch, args=("theirs", alive.ip, 2379, "/readyz"))]
+    # etcd's /livez needs no quorum, so it can alternate with ours. Its /readyz blocks, and needs a thread of its own.
+    threads = [threading.Thread(target=watch, args=[("ours", 2383, "/readyz"), ("livez", 2379, "/livez")]),
+               threading.Thread(target=watch, args=[("theirs", 2379, "/readyz")])]
     for thread in threads:
         thread.start()
     for pod in pods[1:]:
@@ -164,10 +183,12 @@ def lost_quorum(table, pods):
     for thread in threads:
         thread.join()
     tails = {name: percentile(samples, 0.99) for name, samples in took.items()}
-    table.add("d", "quorum lost: 99 of 100 answers of /readyz / etcd's /readyz", [tails["ours"]], [tails["theirs"]], tails["ours"], 2, unit="ms")
+    table.ratio("d", "quorum lost: p99 of /readyz / etcd's /livez", [tails["ours"]], [tails["livez"]], goals.PROBE_WITHOUT_QUORUM, "ms")
+    table.add("d", "quorum lost: p99 of /readyz / etcd's /readyz", [tails["ours"]], [tails["theirs"]], unit="ms")
     table.add("d", "quorum lost: slowest answer of /readyz / how late a timer was meanwhile", [max(took["ours"])], [max(late)], unit="ms")
-    table.add("d", "quorum lost: until /readyz says so / etcd's /readyz", [turned.get("ours", float("inf"))],
-              [turned.get("theirs", float("inf"))], turned.get("ours", float("inf")), 3, unit="s")
+    ours_s, theirs_s = (turned.get(name, float("inf")) for name in ("ours", "theirs"))
+    table.ratio("d", "quorum lost: until /readyz says so / the maximum age of its linearizable read", [ours_s], [QUORUM_READ_S], 1.2, "s")
+    table.add("d", "quorum lost: until /readyz says so / etcd's /readyz", [ours_s], [theirs_s], unit="s")
     for pod in pods[1:]:
         pod.start_etcd()
     wait_until(lambda: all(pod.probe()[0] == 200 for pod in pods), "ready again")

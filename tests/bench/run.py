@@ -20,7 +20,9 @@ import distance  # noqa: E402
 import folds  # noqa: E402
 import image  # noqa: E402
 import moves  # noqa: E402
+import pods as on_pods  # noqa: E402
 import probes  # noqa: E402
+import reactions  # noqa: E402
 import restarts  # noqa: E402
 import restores  # noqa: E402
 import shipping  # noqa: E402
@@ -61,9 +63,9 @@ def bench_starts(table, wanted, quick, bare):
             starts.data_exists(table, joins, 10 if quick else 40, bare)
 
 
-def bench_image(table, quick):
+def bench_image(table, quick, bare):
     with fresh_bed("3.6") as bed:  # the chart's
-        image.compare(table, bed.grow(bed.set(3, leave="asked")), 10 if quick else 40, 5 if quick else 15)
+        image.compare(table, bed.grow(bed.set(3, leave="asked")), 10 if quick else 40, 5 if quick else 15, bare)
 
 
 def bench_probes(table, wanted, quick, bare):
@@ -108,7 +110,7 @@ def bench_history(table, wanted, quick):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true")
-    parser.add_argument("--only", default="a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t")
+    parser.add_argument("--only", default="a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z")
     parser.add_argument("--restore-megabytes", type=int, help="the data size of figure p (default: 1000; with --quick, 50)")
     options = parser.parse_args()
     wanted, table, bare = set(options.only.split(",")), Table(), build_bare()
@@ -122,7 +124,7 @@ def main():
     if "k" in wanted:
         shrink.shrink(table, fresh_bed, 80 if options.quick else 150, 1 if options.quick else 3)
     if "l" in wanted:
-        bench_image(table, options.quick)
+        bench_image(table, options.quick, bare)
     if "m" in wanted:
         snapshots.snapshots(table, fresh_bed, 200, 3 if options.quick else 9)
     if "n" in wanted:
@@ -134,8 +136,13 @@ def main():
     if "q" in wanted:
         disks.slow_leader(table, fresh_bed)
     bench_history(table, wanted, options.quick)
-    table.show()
-    (ROOT / "build/bench.json").write_text(json.dumps(table.rows, indent=1) + "\n")
+    if "z" in wanted:
+        reactions.measure(table, fresh_bed, "z", 1 if options.quick else 5)
+    try:
+        on_pods.measure(table, wanted, options.quick)
+    finally:  # a lab that fails must not cost the figures above
+        table.show()
+        (ROOT / "build/bench.json").write_text(json.dumps(table.rows, indent=1) + "\n")
 
 
 if __name__ == "__main__":

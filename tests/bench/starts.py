@@ -2,9 +2,10 @@
 import socket
 import time
 
+import goals
 from bed import Pod, call
 from bed.bed import USHER
-from measure import Run, middle
+from measure import Run, member_list
 
 
 class Joins:
@@ -58,13 +59,15 @@ def data_exists(table, joins, times, bare):
     pod = joins.pods[2]
     pod.sidecar.kill()
     pod.etcd.kill()
-    runs = []
+    runs, listings, floor = [], [], []
     for _ in range(times):
         runs.append(Run([USHER, "init", *pod.common()], pod.env()))
         assert "start-listed" in runs[-1].output, runs[-1].output
-    walls = [run.wall_ms for run in runs]
-    floor = [Run([bare]).wall_ms for _ in range(times)]
-    table.add("b", "init where data exists, gauges read; against loading the libraries alone", walls, floor, middle(walls), 15, unit="ms")
+        listings.append(member_list(joins.pods[:2]))
+        floor.append(Run([bare]))
+    table.ratio("b", "init where data exists, wall / etcdctl member list", [run.wall_ms for run in runs], [run.wall_ms for run in listings], goals.INIT, "ms")
+    table.ratio("b", "init where data exists, CPU / etcdctl member list", [run.cpu_ms for run in runs], [run.cpu_ms for run in listings], None, "ms")
+    table.add("b", "of it: loading the libraries, wall", [run.wall_ms for run in floor], unit="ms")
     pod.start_etcd()
     pod.start_sidecar()
     pod.wait_ready()
