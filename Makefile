@@ -383,7 +383,7 @@ fault: all ## kill init at a sample of its system calls; USHER_FAULT_ALL=1 at ea
 
 test-kube: all ## a sample of the scenarios on real Kubernetes (ten minutes)
 	@tests/tools/deps build test kube
-	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && USHER_SAMPLE=1 tests/run-pytest -n 2 --dist loadfile -m 'not slow' tests/kube
+	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && USHER_SAMPLE=1 tests/run-pytest -n 2 --dist loadfile -m 'not extended' tests/kube
 
 test-kube-all: all ## all scenarios on real Kubernetes (hours); KUBE=FILE selects some
 	@tests/tools/deps build test kube

@@ -8,25 +8,39 @@ import pytest
 sys.path.insert(0, str(Path(__file__).parent))
 import guides  # noqa: E402
 from lab import Lab  # noqa: E402
+from lab.machine import IS_SAMPLE  # noqa: E402
+from parts import is_in_part  # noqa: E402
 from release import Release, Writer  # noqa: E402
 from production import reset_client  # noqa: E402 (release.py completes the path)
 
 # USHER_HALF=1 or 2, as in CI, leaves the files of the other half out. The two take equally long, and each has a move. A file in neither always runs.
-HALVES = {"1": ("test_guide_three_lines", "test_restart", "test_ghost", "test_preflight", "test_lab"),
-          "2": ("test_guide_bitnami", "test_guides", "test_bad_moments", "test_away")}
+HALVES = {"1": ("test_guide_three_lines", "test_restart", "test_ghost", "test_lab", "test_restore"),
+          "2": ("test_guide_bitnami", "test_guides", "test_bad_moments", "test_away", "test_guide_undo")}
 HALF = os.environ.get("USHER_HALF", "")
 LEFT_OUT = [name for half, names in HALVES.items() if HALF and half != HALF for name in names]
-# USHER_KUBE_PART=2/8, as in `make check`, runs every eighth file, starting with the second.
+# USHER_KUBE_PART=2/8, as in `make check`, runs the files of the second row of parts.py.
 PART, PARTS = map(int, os.environ.get("USHER_KUBE_PART", "1/1").split("/"))
 FILES = sorted(path.stem for path in Path(__file__).parent.glob("test_*.py"))
-collect_ignore = [f"{name}.py" for name in FILES if name in LEFT_OUT or name not in FILES[PART - 1::PARTS]]
+collect_ignore = [f"{name}.py" for name in FILES if name in LEFT_OUT or not is_in_part(name, PART, PARTS)]
+# USHER_SLOW_SCENARIO=N, as in CI, adds one slow scenario to a sample. N is any number.
+SLOW_SCENARIO = os.environ.get("USHER_SLOW_SCENARIO")
 
 
 def pytest_configure(config):
     if HALF and HALF not in HALVES:
         raise pytest.UsageError(f"USHER_HALF is {HALF!r}; it can be 1 or 2")
-    config.addinivalue_line("markers", "slow: not in the sample that `make test-kube` runs; `make test-kube-all` does")
+    config.addinivalue_line("markers", "slow: `make test-kube` leaves it out, and CI runs one such test")
     config.addinivalue_line("markers", "extended: left to `make check-extended`")
+
+
+@pytest.hookimpl(trylast=True)  # after -m has left out the extended tests
+def pytest_collection_modifyitems(items):
+    if IS_SAMPLE:
+        slow = [item for item in items if item.get_closest_marker("slow") and item.path.stem != "test_long_scenario"]
+        chosen = slow[int(SLOW_SCENARIO) % len(slow)] if SLOW_SCENARIO and slow else None
+        items[:] = [item for item in items if item is chosen or not item.get_closest_marker("slow")]
+        if chosen:
+            chosen.user_properties.append(("sample", f"the slow scenario {chosen.nodeid}; repeat with make test-kube-all KUBE='{chosen.nodeid}'"))
 
 
 @pytest.hookimpl(hookwrapper=True)
