@@ -13,7 +13,7 @@ from bed.client import Writer, encode
 from bed.process import wait_until
 from bed.restore import Cluster, assert_replaced, put
 from bed.stateful_set import environment_of
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 
 BASELINE = "cf6b3d6"
 VALUE_BYTES, KEYS_PER_TRANSACTION = 100_000, 10

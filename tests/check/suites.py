@@ -23,20 +23,24 @@ def without(*paths):
     return tuple(f":!{path}" for path in paths)
 
 
-# Inputs are stated as exclusions, so that a new file is an input until somebody knows better.
+# Inputs are stated as exclusions, so that a new file counts as an input. No suite imports a test_*.py file of another directory.
 PAGES = ("*.md", "docs")
 C_TESTS = ("tests/unit", "tests/wire", "tests/model", "tests/sim", "tests/stubs", "tests/fuzz/*.[ch]", "tests/mutants")
 PYTHON_TESTS = ("tests/cluster/test_*", "tests/kube/test_*", "tests/charts", "tests/packages", "tests/launcher", "tests/fault")
-NEVER_RUN = (".ci", ".github", ".devcontainer", "tests/bench", "tests/release", "tests/demo", "tests/lint/unchecked-python")
+# These change the result of no test of the product. A suite's command is compared by itself.
+UNRELATED = (".ci", ".github", ".devcontainer", "tests/bench", "tests/release", "tests/demo", "tests/lint/unchecked-python", "tests/check")
 EVERYTHING = (".",)
 # One unit test compares a table with docs/upgrades.md, so that suite has all pages as inputs. It takes seconds.
-C_AND_PAGES = without(*NEVER_RUN, *PYTHON_TESTS, "tests/cluster", "tests/kube", "charts", "manifests", "plugin")
+C_AND_PAGES = without(*UNRELATED, *PYTHON_TESTS, "tests/cluster", "tests/kube", "charts", "manifests", "plugin")
 C_ONLY = C_AND_PAGES + without(*PAGES)
-PROCESSES_AND_PAGES = without(*NEVER_RUN, *C_TESTS, "tests/lint", "tests/charts", "tests/packages", "tests/launcher", "tests/kube/test_*")
+PROCESSES_AND_PAGES = without(*UNRELATED, *C_TESTS, "tests/lint", "tests/charts", "tests/packages", "tests/launcher", "tests/kube/test_*",
+                              "tests/kube/scenario")
 PROCESSES = PROCESSES_AND_PAGES + without(*PAGES)
 # The tests on pods run the commands of the guides. These pages are not guides.
-PODS = without(*NEVER_RUN, *C_TESTS, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md",
-               "tests/README.md", "docs/architecture.md", "docs/design.md", "docs/limitations.md", "docs/performance.md", "docs/releasing.md")
+NOT_GUIDES = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md", "docs/architecture.md", "docs/design.md", "docs/limitations.md",
+              "docs/performance.md", "docs/releasing.md")
+PODS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "tests/cluster/test_*",
+               "tests/charts/test_*")
 
 # Two suites run at a time. Five workers in each keep two cores busy, because a scenario mostly waits for etcd.
 ON_ETCD = "tests/run-pytest -n 5 --dist loadgroup"

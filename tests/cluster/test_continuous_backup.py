@@ -17,7 +17,7 @@ from bed.process import wait_until
 from bed.restore import assert_replaced, Cluster, deploy_fixture, log_of, put  # noqa: F401
 from history_workload import Workload, assert_snapshot, b64, restored, state_at
 from s3_server import KEY, Refusal, S3Server, WRITER
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 from test_tls_and_auth import Authority, tls_set
 
 PASSWORD, LOCATION, LIMIT_S = "secret", "s3://backups/etcd", 180

@@ -10,18 +10,13 @@ import pytest
 from bed import Writer, call
 from bed.client import encode
 from bed.kube_api import KubeApi
-from bed.process import Process, wait_until
+from bed.process import Process, strace_delay, wait_until
 from test_orders import leader_of
 from test_restart_edges import start_hook, wait_until_held
 from test_restarts import api, exit_code, said  # noqa: F401 (a fixture)
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (a fixture)
 
 STALLED_MS = 600_000
-
-
-def strace_delay(milliseconds):
-    return ["-f", "-qq", "-o", "/dev/null", "-e", "trace=fsync,fdatasync",
-            "-e", f"inject=fsync,fdatasync:delay_exit={milliseconds * 1000}"]
 
 
 @contextlib.contextmanager

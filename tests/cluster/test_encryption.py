@@ -18,7 +18,7 @@ from bed.process import wait_until
 from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, nothing_changes, put  # noqa: F401
 from s3_server import KEY, WRITER
 from snapshot_files import snapshot
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 from test_store import NAME, is_whole, s3  # noqa: F401
 from test_store_formats import flipped, result_of, usher
 from test_store_objects import BUCKET

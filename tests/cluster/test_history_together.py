@@ -14,7 +14,7 @@ from s3_server import KEY
 from test_continuous_backup import LIMIT_S, LOCATION, PASSWORD, SETTINGS, await_backup, changes, s3, snapshots, start  # noqa: F401
 from test_restore_password import accepts
 from test_restore_target import restore
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 from test_tls_and_auth import Authority, tls_pod
 from test_versions import needs
 

@@ -11,7 +11,7 @@ from bed.kubectl import TEMPORARY_POD, streamed
 from bed.manual_set import context_fixture  # noqa: F401
 from bed.network import is_possible
 from bed.process import wait_until
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 
 MEMBERS = "etcd-usher.io/members"
 REWORD = r'''sed -E 's/"message":"[^"]*"/"message":"done 0 - \\"step\\":\\"refuse\\""/g' '''

@@ -13,7 +13,7 @@ from bed.client import read_keys
 from bed.everyday import DeletableSet, EverydayKubectl, install_fixture, members  # noqa: F401
 from bed.process import wait_until
 from bed.restore import Cluster, log_of, put, put_on_disk, save_snapshot
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 
 WAYS = {"new": "For a new cluster", "join": "To join that cluster", "takeover": "take over its members"}
 # An agent that may remove a dead member does so within about 6 s.

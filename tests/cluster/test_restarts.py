@@ -10,7 +10,7 @@ from bed import Writer, call
 from bed.bed import LAUNCHER
 from bed.kube_api import KubeApi
 from bed.process import wait_until, words_of
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 
 
 @pytest.fixture

@@ -3,7 +3,7 @@ import pytest
 from bed.client import read_keys
 from bed.process import wait_until
 from bed.restore import Cluster, assert_replaced, deploy_fixture, is_archived, nothing_changes, put, put_on_disk, save_snapshot  # noqa: F401
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 
 pytestmark = [pytest.mark.slow, pytest.mark.one_version]  # building the first release takes a minute
 FIRST_RELEASE, FIRST_WITH_REQUESTS = "e1081cf", "cf6b3d6"

@@ -13,7 +13,7 @@ from bed.restore import (COMPLETE, Cluster, archives_of, assert_replaced, deploy
                          save_snapshot, staged_files)
 from test_grpc import begin_grpc_port
 from test_restore_interrupted import assert_old_cluster_continues, start_with_snapshot
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 from test_tls_and_auth import Authority, tls_set
 
 WITHDRAWN = (1, "restore-withdrawn")

@@ -1,34 +1,15 @@
 """etcd-usher is exchanged for an older one and back, pod after pod: programs of both stand beside each other in one set, and each opens what the other stored."""
-import fcntl
 import json
-import os
 import subprocess
 
 import pytest
 from bed import Writer
-from bed.bed import BUILD, ROOT
+from bed.bed import BUILD
 from bed.process import wait_until
+from bed.releases import programs_of
 
 TODAY = BUILD
 STORED = ["3783b3c", "9a1148b"]  # whose formats every later release opens (docs/design.md, Files)
-
-
-def programs_of(commit):
-    """Built once, beside today's; skipped where the history is not there (an archive of the sources, a shallow clone)."""
-    folder = ROOT / "build/old" / commit
-    built = folder / "build/release"
-    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{commit}^{{commit}}"], capture_output=True, timeout=60).returncode != 0:
-        pytest.skip(f"commit {commit} is not in this clone's history")
-    folder.mkdir(parents=True, exist_ok=True)
-    with open(folder.with_suffix(".lock"), "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (built / "etcd-usher-exec").exists() or not (built / "etcd-usher").exists():
-            sources = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True, check=True, timeout=60).stdout
-            subprocess.run(["tar", "-x", "-C", folder], input=sources, check=True, timeout=60)
-            environment = {key: value for key, value in os.environ.items() if not key.startswith(("MAKE", "MFLAGS", "FLAVOUR"))}
-            made = subprocess.run(["make", "-s", "-j2", "-C", folder, "all"], env=environment, capture_output=True, text=True, timeout=1800)
-            assert made.returncode == 0, made.stderr[-2000:]
-    return built
 
 
 def use(pod, programs):

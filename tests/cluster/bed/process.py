@@ -81,6 +81,11 @@ def unless_refused(question):
         return None
 
 
+def strace_delay(milliseconds):
+    return ["-f", "-qq", "-o", "/dev/null", "-e", "trace=fsync,fdatasync",
+            "-e", f"inject=fsync,fdatasync:delay_exit={milliseconds * 1000}"]
+
+
 def words_of(line):
     """What a line of the JSON log says to people: its sentence, what was seen, what to do."""
     return ". ".join(line[key] for key in ("message", "seen", "next") if key in line)

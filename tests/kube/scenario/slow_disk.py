@@ -3,9 +3,8 @@ import contextlib
 import json
 from pathlib import Path
 
-from bed.process import Process
+from bed.process import Process, strace_delay
 from release import call, probe
-from test_disks import strace_delay
 
 DELAY_MS = 200
 

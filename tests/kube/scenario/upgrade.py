@@ -1,6 +1,6 @@
 """The step `upgrade` (docs/upgrades.md, "Upgrade etcd-usher and the chart")."""
 from lab import usher_image
-from test_rolled_back import programs_of
+from bed.releases import programs_of
 
 from .site import CHART, read_yaml
 
