@@ -1,5 +1,6 @@
 """`make check`: what it repeats, what it reuses, and what its summary says."""
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -171,6 +172,13 @@ def test_the_agent_is_an_input_of_every_suite_and_no_page_is_one_of_the_cluster_
     assert all("docs/backup-restore.md" in inputs[name] for name in ("guides", "kube-1", "lint"))
 
 
+@pytest.mark.parametrize("folder", ["cluster", "kube", "charts", "fault"])
+def test_no_suite_imports_a_test_file_of_another(folder):
+    """Such a file is not among its inputs."""
+    imported = {name for path in (ROOT / "tests" / folder).rglob("*.py") for name in re.findall(r"^ *(?:from|import) (test_\w+)", path.read_text(), re.M)}
+    assert imported <= {path.stem for path in (ROOT / "tests" / folder).glob("test_*.py")}
+
+
 def collect(command, **variables):
     lines = output_of("bash", "-c", f"{command} --collect-only".replace("tests/run-pytest", f"{sys.executable} -m pytest -q -p no:cacheprovider"), **variables)
     return [line for line in lines if "::" in line]
@@ -192,3 +200,12 @@ def test_four_rotations_cover_every_version_of_every_scenario():
     for run in runs:
         assert {test.partition("[")[0] for test in run} == {test.partition("[")[0] for test in everything}
         assert len(run) < len(everything) / 2
+
+
+@pytest.mark.parametrize("column, folder", enumerate(["cluster", "kube", "charts"], 2))
+def test_the_table_of_features_names_every_test_file(column, folder):
+    table = (ROOT / "tests/README.md").read_text().split("## Find a feature's tests")[1].split("\n## ")[0]
+    rows = [line.split("|") for line in table.splitlines() if line.startswith("| ")][1:]
+    named = {name: set((ROOT / "tests" / folder).glob(f"test_{name}.py")) for row in rows for name in re.findall(r"`(.*?)`", row[column])}
+    assert not [name for name, files in named.items() if not files], "tests/README.md names files that do not exist"
+    assert set().union(*named.values()) == set((ROOT / "tests" / folder).glob("test_*.py")), "add the file to the table in tests/README.md"
