@@ -4,6 +4,7 @@ import functools
 import os
 import re
 import subprocess
+import sys
 
 import pytest
 import yaml
@@ -14,6 +15,8 @@ LIBRARY = os.path.join(ROOT, "charts", "etcd-usher")
 MANIFESTS = os.path.join(ROOT, "manifests")
 DROPINS = os.path.join(ROOT, "charts", "dropins")
 AGENT = os.path.join(ROOT, "build", os.environ.get("FLAVOUR", "release"), "etcd-usher")
+
+sys.path.append(os.path.join(ROOT, "tests", "cluster"))  # for the package `bed`
 
 
 def run(*words, limit=300, **more):

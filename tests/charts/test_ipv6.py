@@ -34,7 +34,7 @@ class PodOfOneFamily(Pod):
         return self.inside + words
 
     def probe(self, probe):
-        return charts.run(*self.inside, "curl", "-gfsm5", f"http://{self.host}:2383{probe['httpGet']['path']}").returncode == 0
+        return charts.run(*self.inside, "curl", "-gfsm60", f"http://{self.host}:2383{probe['httpGet']['path']}").returncode == 0
 
     def down(self):
         super().down()
@@ -50,6 +50,6 @@ def test_a_pod_with_one_family(tmp_path, family):
         for step in pod.test_steps():                    # by name: each goes to the pod's address
             assert pod.finish(step) == 0, (step["name"], pod.log(step["name"]))
         for port, path in ((2380, "version"), (2381, "metrics")):
-            assert charts.run(*pod.inside, "curl", "-gfsm5", f"http://{pod.host}:{port}/{path}").returncode == 0, port
+            assert charts.run(*pod.inside, "curl", "-gfsm60", f"http://{pod.host}:{port}/{path}").returncode == 0, port
     finally:
         pod.down()

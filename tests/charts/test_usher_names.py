@@ -4,7 +4,6 @@ import os
 import re
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import charts
@@ -81,7 +80,7 @@ def test_each_side_knows_the_other(types, api, other):
     api.kubectl("-n", "one", "create", "service", "loadbalancer", "unrelated", "--tcp=80")
     assert types("-n", "one")[0] == 0 and known(other, "one", "etcd-headless") == {"etcd-0": "10.9.0.3"}
     ended = subprocess.Popen(["true"])  # whoever ends and is not asked for his exit code is still in the list of processes
-    time.sleep(0.5)
+    os.waitid(os.P_PID, ended.pid, os.WEXITED | os.WNOWAIT)
     assert types("-n", "one", "--keep", f"--while={ended.pid}")[0] == 0
     ended.wait()
     api.kubectl("-n", "one", "create", "service", "loadbalancer", "etcd-0", "--tcp=2379")

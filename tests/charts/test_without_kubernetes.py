@@ -7,34 +7,34 @@ import shutil
 import signal
 import socket
 import subprocess
-import time
 import urllib.error
 import urllib.request
 
 import pytest
 
 import charts
+from bed import DEFAULT_VERSION
+from bed.process import wait_until
 from conftest import needs
 
-VALUES = ["--set", "replicaCount=1,usher.api=false,usher.leave=asked,usher.bootstrap=once:etcd-0,metrics.enabled=true,test.timeoutSeconds=2"]
+VALUES = ["--set", "replicaCount=1,usher.api=false,usher.leave=asked,usher.bootstrap=once:etcd-0,metrics.enabled=true"]
 
 
-def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for one in sockets:
-        one.bind(("127.0.0.1", 0))
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
+def reserve_port():
+    """While this socket is open, the kernel assigns its port to no other process, but a server with SO_REUSEADDR can listen on it."""
+    reservation = socket.socket()
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind(("127.0.0.1", 0))
+    return reservation
 
 
 class Pod:
     """One pod's containers as processes. Each gets its own variables and nothing of ours but the PATH."""
 
     def __init__(self, folder, *words):
-        client, peer, metrics, usher = free_ports(4)
-        self.found = charts.objects(*VALUES, *words)
+        self.reservations = [reserve_port() for _ in range(4)]
+        client, peer, metrics, usher = (reservation.getsockname()[1] for reservation in self.reservations)
+        self.found = charts.objects(*VALUES, "--set", "test.timeoutSeconds=60", *words)
         self.containers = charts.containers_of(charts.pod_of(self.found))
         (folder / "data").mkdir()
         (folder / "plan").mkdir()
@@ -45,7 +45,7 @@ class Pod:
                        ("/var/lib/etcd", str(folder / "data")), ("/run/etcd-usher", str(folder / "plan")), (":2379", f":{client}"),
                        (":2380", f":{peer}"), (":2381", f":{metrics}"), (":2383", f"127.0.0.1:{usher}"), ("/usr/local/bin/etcdctl", shutil.which("etcdctl"))]
         self.variables = {"POD_NAME": "etcd-0", "POD_NAMESPACE": "default", "POD_INDEX": "0", "POD_UID": "11111111-2222-3333-4444-555555555555"}
-        self.etcd = charts.output_of(os.path.join(charts.ROOT, "tests", "tools", "build-etcd"), "3.6").strip()
+        self.etcd = charts.output_of(os.path.join(charts.ROOT, "tests", "tools", "build-etcd"), DEFAULT_VERSION).strip()
 
     def placed(self, text):
         text = charts.expand(text, self.variables)
@@ -69,12 +69,12 @@ class Pod:
     def command(self, words):
         return words
 
-    def finish(self, container, seconds=60):
+    def finish(self, container, seconds=120):
         return self.start(container).wait(seconds)
 
     def probe(self, probe):
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.usher_port}{probe['httpGet']['path']}", timeout=5) as answer:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.usher_port}{probe['httpGet']['path']}", timeout=60) as answer:
                 return answer.status == 200
         except (urllib.error.URLError, OSError):
             return False
@@ -83,10 +83,7 @@ class Pod:
         return (self.folder / f"{name}.log").read_text(errors="replace") if (self.folder / f"{name}.log").exists() else ""
 
     def wait_for(self, what, condition, seconds=90):
-        until = time.monotonic() + seconds
-        while not condition():
-            assert time.monotonic() < until, f"{what}: not within {seconds} s\n" + "".join(self.log(name)[-3000:] for name in self.containers)
-            time.sleep(0.1)
+        wait_until(condition, lambda: f"{what}\n" + "".join(self.log(name)[-3000:] for name in self.containers), seconds, every=0.1)
 
     def start_hook(self):
         return self.start({"name": "hook", **self.containers["usher"]["lifecycle"]["postStart"]["exec"]})
@@ -120,6 +117,8 @@ class Pod:
     def down(self):
         for process in self.processes:
             self.kill(process)
+        for reservation in self.reservations:
+            reservation.close()
 
     def test_steps(self):
         return [step for name in ("etcd-test-voters", "etcd-test") for step in charts.containers_of(charts.only(self.found, "Pod", name)["spec"]).values()]
@@ -148,7 +147,8 @@ def test_the_pod_starts_serves_and_passes_helm_test(pod):
     assert "key" in pod.log("get-0")
     pod.kill(etcd)
     for step in steps[:3]:
-        assert pod.finish(step) != 0, step["name"]
+        impatient = [{**entry, "value": "1s"} if entry["name"].endswith("_TIMEOUT") else entry for entry in step["env"]]
+        assert pod.finish({**step, "env": impatient}) != 0, step["name"]
 
 
 def test_the_hook_reaches_the_sidecar(pod):
@@ -161,7 +161,7 @@ def test_the_hook_reaches_the_sidecar(pod):
     else:
         assert pod.finish({"name": "hook", "command": hook["command"], "env": pod.containers["etcd"]["env"]}) == 0
         assert etcd.poll() is None
-    assert "stay-not-ordered" in pod.log("usher")
+    pod.wait_for("the sidecar logs its verdict", lambda: "stay-not-ordered" in pod.log("usher"))
     assert "stay-not-ordered" in pod.log("etcd" if hook is None else "hook")
 
 

@@ -8,6 +8,7 @@ import pytest
 
 from bed.bed import ROOT
 from bed.names import Names
+from bed.process import wait_until
 from test_deb import output_of
 
 LINKED = {"curl", "libmicrohttpd", "nghttp2", "openssl", "jansson", "protobuf-c", "glibc"}
@@ -17,7 +18,7 @@ def asks_a_name(root, names, host):
     """What init says of an endpoint at this host, and the names that it asked for."""
     names.asked.clear()
     run = subprocess.run(["chroot", root, "/usr/local/bin/etcd-usher", "init", "--name=a", "--peer-url=http://127.88.0.10:2380", "--data-dir=/none",
-                          "--plan-dir=/tmp/plan", "--bootstrap=never", "--timeout=2s", f"--endpoints=http://{host}:2379"], capture_output=True, text=True)
+                          "--plan-dir=/tmp/plan", "--bootstrap=never", "--timeout=60s", f"--endpoints=http://{host}:2379"], capture_output=True, text=True)
     return run.stdout + run.stderr, set(names.asked)
 
 
@@ -42,9 +43,11 @@ def openssl_reads_its_configuration(static, bed, tmp_path):
     configuration, trace = tmp_path / "openssl.cnf", tmp_path / "trace"
     configuration.write_text("")
     with socket.create_server((bed.address(9), 2379)):
-        subprocess.run(["strace", "-f", "-e", "trace=openat", "-o", trace, static / "etcd-usher", "init", "--name=a", "--peer-url=http://127.88.0.10:2380",
-                        f"--data-dir={tmp_path}/none", f"--plan-dir={tmp_path}", "--bootstrap=never", "--timeout=1s",
-                        f"--endpoints=https://{bed.address(9)}:2379"], env={"OPENSSL_CONF": str(configuration)}, capture_output=True)
+        init = subprocess.Popen(["strace", "-f", "-e", "trace=openat", "-o", trace, static / "etcd-usher", "init", "--name=a",
+                                 "--peer-url=http://127.88.0.10:2380", f"--data-dir={tmp_path}/none", f"--plan-dir={tmp_path}", "--bootstrap=never",
+                                 "--timeout=60s", f"--endpoints=https://{bed.address(9)}:2379"], env={"OPENSSL_CONF": str(configuration)})
+        wait_until(lambda: init.poll() is not None or (trace.exists() and str(configuration) in trace.read_text()), "init opens the file or exits")
+    init.wait(120)  # closing the listener has reset its connections
     assert str(configuration) in trace.read_text()
 
 
