@@ -10,5 +10,6 @@
 """
 from .image import etcd_image, image_id, make_image, tools_image, usher_image, with_libraries
 from .lab import Lab, connect
+from .machine import WaitExpired
 
-__all__ = ["Lab", "connect", "etcd_image", "image_id", "make_image", "tools_image", "usher_image", "with_libraries"]
+__all__ = ["Lab", "WaitExpired", "connect", "etcd_image", "image_id", "make_image", "tools_image", "usher_image", "with_libraries"]

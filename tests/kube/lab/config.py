@@ -62,15 +62,17 @@ def kubelet(lab, node):
         "imageGCLowThresholdPercent": 99, "makeIPTablesUtilChains": False, "oomScoreAdj": 0, "volumePluginDir": f"{node.folder}/flexvolume",
         "nodeLeaseDurationSeconds": 8 if lab.node_grace_s < 40 else 40, "registerNode": True, "maxPods": 200, "serializeImagePulls": False,
     }))
+    runtime = ["--container-runtime-endpoint=unix:///run/containerd/containerd.sock"] if lab.minor < 27 else []  # the field is new in 1.27
     return [f"--config={config}", f"--kubeconfig={pki.folder}/{node.name}-client.kubeconfig", f"--hostname-override={node.name}",
-            f"--node-ip={lab.addresses.node(node.number)}"]
+            f"--node-ip={lab.addresses.node(node.number)}", *runtime]
 
 
 def proxy(lab, node):
     config = node.folder / "proxy.json"
+    mode = "nftables" if lab.minor >= 31 else "iptables"  # nftables is enabled by default from 1.31
     # Conntrack settings cannot be written in a network namespace: 0 leaves them alone.
     config.write_text(json.dumps({
-        "apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration", "mode": "nftables", "bindAddress": lab.addresses.everywhere,
+        "apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration", "mode": mode, "bindAddress": lab.addresses.everywhere,
         "hostnameOverride": node.name, "clientConnection": {"kubeconfig": str(lab.pki.folder / "proxy.kubeconfig")},
         "clusterCIDR": lab.addresses.all_pods, "oomScoreAdj": 0,
         "conntrack": {"maxPerCore": 0, "min": 0, "tcpEstablishedTimeout": "0s", "tcpCloseWaitTimeout": "0s"},

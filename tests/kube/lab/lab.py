@@ -2,6 +2,7 @@ import concurrent.futures
 import http.client
 import json
 import os
+import re
 import subprocess
 import tempfile
 import time
@@ -16,6 +17,7 @@ from .pki import Pki
 ROOT = Path(__file__).resolve().parents[3]
 BUILD = Path(os.environ.get("USHER_BUILD_DIR", ROOT / "build/release"))
 HIDDEN_IN_NODES = ("/var/lib/", "/var/log/", "/run/")  # a node has its own of these
+DEFAULT_KUBERNETES = re.search(r"^kubernetes=(.*)$", (ROOT / "tests/tools/build-lab").read_text(), re.M)[1]
 
 
 def tool(*args):
@@ -34,9 +36,14 @@ class Node(Machine):
 class Lab:
     """A cluster: one control machine and some nodes. `domain` is its DNS domain (give two that get linked different ones); `node_grace_s`
     is how long a silent node counts as alive (8: quick to notice, but a busy machine may lose a living node). Its addresses follow from its
-    index: the first free one from `first_index` on; they are of IPv4, or of IPv6 alone (`family` 6)."""
+    index: the first free one from `first_index` on; they are of IPv4, or of IPv6 alone (`family` 6). `kubernetes` is the release to run, such as
+    "1.27.16". It defaults to $USHER_KUBERNETES, and then to that of tests/tools/build-lab."""
 
-    def __init__(self, domain="cluster.local", node_grace_s=40, apiserver_flags=(), first_index=0, family=4):
+    def __init__(self, domain="cluster.local", node_grace_s=40, apiserver_flags=(), first_index=0, family=4, kubernetes=None):
+        self.kubernetes = kubernetes or os.environ.get("USHER_KUBERNETES") or DEFAULT_KUBERNETES
+        if not re.fullmatch(r"1\.\d+\.\d+", self.kubernetes):
+            raise ValueError(f"the Kubernetes release must have the form 1.MINOR.PATCH, but is {self.kubernetes!r}")
+        self.minor = int(self.kubernetes.split(".")[1])
         self.domain, self.node_grace_s, self.apiserver_flags = domain, node_grace_s, list(apiserver_flags)
         self.first_index, self.family = first_index, family
         self.pause_name = "usher-lab-pause:1"
@@ -55,6 +62,7 @@ class Lab:
         """Builds what is missing, starts everything, waits until all nodes are Ready. After a failure nothing is left running."""
         assert os.geteuid() == 0, "the lab needs root: it makes namespaces, cgroups and mounts"
         self.bin, self.etcd = tool("build-lab"), tool("build-etcd", "3.6")
+        self.kubernetes_bin = self.bin if self.kubernetes == DEFAULT_KUBERNETES else tool("build-kubernetes", self.kubernetes)
         began = time.monotonic()
         try:
             self._prepare()
@@ -69,9 +77,11 @@ class Lab:
                 self.wait_node(node.number, limit=limit)
             wait_until(lambda: self._read_if_there("/api/v1/namespaces/default/serviceaccounts/default"), "the default service account", limit)
         except BaseException as error:
-            if isinstance(error, Exception) and self.control is not None:
-                print(self.tails())
-            self.down()
+            try:
+                if isinstance(error, Exception) and self.control is not None:
+                    print(self.tails())
+            finally:
+                self.down()
             raise
         self.took["up"] = time.monotonic() - began
         return self
@@ -128,15 +138,15 @@ class Lab:
         self.control.start("etcd", self.etcd, f"--data-dir={self.folder}/control/etcd", "--listen-client-urls=http://127.0.0.1:2379",
                            "--advertise-client-urls=http://127.0.0.1:2379", "--unsafe-no-fsync", "--log-level=warn")
         self._start_api()
-        self.control.start("controller-manager", self.bin / "kube-controller-manager",
+        self.control.start("controller-manager", self.kubernetes_bin / "kube-controller-manager",
                            *config.controller_manager(self, self.pki.folder / "controller-manager.kubeconfig"))
-        self.control.start("scheduler", self.bin / "kube-scheduler", *config.scheduler(self.pki.folder / "scheduler.kubeconfig"))
+        self.control.start("scheduler", self.kubernetes_bin / "kube-scheduler", *config.scheduler(self.pki.folder / "scheduler.kubeconfig"))
         self.control.start("provisioner", "/usr/bin/python3", "-I", Path(__file__).with_name("provisioner.py"), self.addresses.server,
                            self.pki.folder, self.folder / "volumes")
         self._start_dns()
 
     def _start_api(self):
-        self.control.start("apiserver", self.bin / "kube-apiserver", *config.apiserver(self))
+        self.control.start("apiserver", self.kubernetes_bin / "kube-apiserver", *config.apiserver(self))
 
     def _start_dns(self):
         corefile = self.folder / "control/Corefile"
@@ -152,11 +162,14 @@ class Lab:
         network.plug_in(self.control, node, node.number, self.addresses)
         config.pod_network(self, node)
         node.start("containerd", "containerd", *config.containerd(self, node))
-        wait_until(lambda: "Server:" in node.run("ctr", "version", check=False), f"{node.name}'s containerd answers", 60)
+        wait_until(lambda: "Server:" in node.run("ctr", "version", check=False), f"{node.name}'s containerd answers", 120)
         for image in self.images:
             self._import(node, image)
-        node.start("kubelet", self.bin / "kubelet", *config.kubelet(self, node))
-        node.start("proxy", self.bin / "kube-proxy", *config.proxy(self, node))
+        self._start_kubelet(node)
+        node.start("proxy", self.kubernetes_bin / "kube-proxy", *config.proxy(self, node))
+
+    def _start_kubelet(self, node):
+        node.start("kubelet", self.kubernetes_bin / "kubelet", *config.kubelet(self, node))
 
     def down(self):
         """Ends all that up() started, and nothing else. Safe to call at any time, and again."""
@@ -212,7 +225,7 @@ class Lab:
     # -- the API --
     def kubectl(self, *args, input=None, check=True, limit=300):
         """What kubectl prints; RuntimeError when it fails, unless `check` is off."""
-        return command(self.bin / "kubectl", *args, text=input, check=check, env=self.env(), limit=limit)
+        return command(self.kubernetes_bin / "kubectl", *args, text=input, check=check, env=self.env(), limit=limit)
 
     def helm(self, *args, input=None, check=True, limit=600):
         return command(self.bin / "helm", *args, text=input, check=check, env=self.env(), limit=limit)
@@ -251,7 +264,7 @@ class Lab:
     def env(self):
         """For programs that speak to this cluster. They keep their caches in the lab."""
         home = str(self.folder / "home")
-        return {"PATH": f"{self.bin}:{os.environ['PATH']}", "KUBECONFIG": str(self.kubeconfig), "HOME": home,
+        return {"PATH": f"{self.kubernetes_bin}:{self.bin}:{os.environ['PATH']}", "KUBECONFIG": str(self.kubeconfig), "HOME": home,
                 "KUBECACHEDIR": f"{home}/.kube/cache", "XDG_CACHE_HOME": f"{home}/.cache", "XDG_CONFIG_HOME": f"{home}/.config",
                 "XDG_DATA_HOME": f"{home}/.local/share", **THRIFTY_GO}
 
@@ -292,6 +305,15 @@ class Lab:
     def power_on(self, number):
         """Boots it again on the same disk; wait_node() waits until it is Ready."""
         self._boot(self.nodes[number])
+
+    def restart_kubelet(self, number):
+        """Kills only the kubelet, so the containers keep running. Returns when its successor has received the node's pods."""
+        def has_pods():
+            return json.loads(self._read_if_there(f"/api/v1/nodes/{node.name}/proxy/pods") or "{}").get("items")
+        node = self.nodes[number]
+        node.kill("kubelet")
+        self._start_kubelet(node)
+        wait_until(has_pods, f"the kubelet of {node.name} lists its pods", 180, 0.25)
 
     def cut_cable(self, number):
         """The node runs on and reaches nobody."""
