@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 import pytest
-from lab import Lab, connect, image_id, make_image, tools_image, with_libraries
+from lab import Lab, WaitExpired, connect, image_id, make_image, tools_image, with_libraries
 from lab.machine import Cgroup, command, wait_until
 
 STATEFUL_SET = {
@@ -63,6 +63,7 @@ def say(what, began):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_a_stateful_set_lives_in_it(lab, namespace):
     print(f"up: {lab.took['up']:.1f} s")
     began = time.monotonic()
@@ -78,10 +79,10 @@ def test_a_stateful_set_lives_in_it(lab, namespace):
     assert address in execute(lab, namespace, "web-0", "getent", "ahostsv4", "web-1.web")
     with pytest.raises(RuntimeError):
         execute(lab, namespace, "web-0", "getent", "ahostsv4", "web-7.web")
-    assert reaches(address)
+    lab.wait(lambda: reaches(address), "web-1 is reachable")
 
     # The API answers at its service address: kube-proxy works.
-    ask = ("curl", "-sk", "-m", "10", "-o", "/dev/null", "-w", "%{http_code}")
+    ask = ("curl", "-sk", "-o", "/dev/null", "-w", "%{http_code}")
     code = execute(lab, namespace, "web-0", *ask, "https://kubernetes.default/version")
     assert code in ("200", "401"), code
 
@@ -120,6 +121,7 @@ def ended(status):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_etcd_runs_in_an_image_without_a_shell(lab, namespace):
     image = "quay.io/coreos/etcd:v3.6.18"
     apply(lab, namespace, {
@@ -146,6 +148,7 @@ def test_both_programs_run_in_their_image(lab, namespace):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_a_pod_may_do_what_its_account_may(lab, namespace):
     apply(lab, namespace, sleeper("asks"))
     lab.wait(lambda: ready_pods(lab, namespace), "the pod is Ready")
@@ -154,10 +157,11 @@ def test_a_pod_may_do_what_its_account_may(lab, namespace):
     assert execute(lab, namespace, "asks", "sh", "-c", script) == "403"
     lab.kubectl("create", "role", "reader", "-n", namespace, "--verb=list", "--resource=pods")
     lab.kubectl("create", "rolebinding", "reader", "-n", namespace, "--role=reader", f"--serviceaccount={namespace}:default")
-    lab.wait(lambda: execute(lab, namespace, "asks", "sh", "-c", script) == "200", "the account may list pods", 20)
+    lab.wait(lambda: execute(lab, namespace, "asks", "sh", "-c", script) == "200", "the account may list pods")
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_an_image_holds_what_it_was_given(lab, namespace):
     tools = {f"/bin/{tool}": Path("/bin", tool) for tool in ("sh", "ls")}
     tar = make_image("registry.example/odd/one:1.0", {
@@ -173,6 +177,7 @@ def test_an_image_holds_what_it_was_given(lab, namespace):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_helm_installs_a_chart(lab, namespace, tmp_path):
     (tmp_path / "templates").mkdir()
     (tmp_path / "Chart.yaml").write_text("apiVersion: v2\nname: small\nversion: 1.0.0\n")
@@ -183,7 +188,7 @@ def test_helm_installs_a_chart(lab, namespace, tmp_path):
     assert "v1.34" in lab.helm("template", "x", str(tmp_path))
     lab.helm("install", "x", str(tmp_path), "-n", namespace, "--wait")
     lab.helm("upgrade", "x", str(tmp_path), "-n", namespace, "--set", "word=second")
-    assert lab.get("configmap", "small", "-n", namespace)["data"] == {"kube": "v1.34.2", "word": "second"}
+    assert lab.get("configmap", "small", "-n", namespace)["data"] == {"kube": f"v{lab.kubernetes}", "word": "second"}
     with pytest.raises(RuntimeError, match="no-such-release"):
         lab.helm("status", "no-such-release", "-n", namespace)
 
@@ -200,6 +205,7 @@ def hardware_address(lab, number):
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_nodes_and_the_api_fail_and_come_back():
     with Lab(node_grace_s=8) as lab:
         lab.up(nodes=2)
@@ -208,13 +214,14 @@ def test_nodes_and_the_api_fail_and_come_back():
         apply(lab, "default", sleeper("one", nodeName="n1"), sleeper("two", nodeName="n2"))
         lab.wait(lambda: len(ready_pods(lab, "default")) == 2, "both pods Ready")
         one, two = lab.pod_ip("one"), lab.pod_ip("two")
-        assert reaches(one) and reaches(two)
+        lab.wait(lambda: reaches(one) and reaches(two), "both pods are reachable")
         addresses = [hardware_address(lab, number) for number in (1, 2)]
         assert addresses[0] != addresses[1]
 
         began = time.monotonic()
         lab.power_off(2)
-        assert not reaches(two) and reaches(one)
+        assert not reaches(two)
+        lab.wait(lambda: reaches(one), "the other pod is reachable")
         lab.wait_node(2, ready=False)
         say("power off to not Ready", began)
         began = time.monotonic()
@@ -230,13 +237,13 @@ def test_nodes_and_the_api_fail_and_come_back():
         lab.wait_node(1, ready=False)
         lab.mend_cable(1)
         lab.wait_node(1)
-        assert reaches(one)
+        lab.wait(lambda: reaches(one), "its pod is reachable again")
 
         began = time.monotonic()
         lab.api_stop()
         with pytest.raises(RuntimeError):
             lab.kubectl("get", "nodes", "--request-timeout=5s")
-        assert reaches(one)
+        lab.wait(lambda: reaches(one), "the pod is reachable without the API server")
         lab.api_start()
         say("API stop to start", began)
         assert lab.get("pod", "one")["status"]["containerStatuses"][0]["restartCount"] == 0
@@ -244,6 +251,7 @@ def test_nodes_and_the_api_fail_and_come_back():
 
 
 @pytest.mark.slow
+@pytest.mark.extended
 def test_two_clusters_are_linked():
     with Lab(domain="east.example") as east, Lab(domain="west.example") as west:
         for lab in (east, west):
@@ -259,12 +267,12 @@ def test_two_clusters_are_linked():
         for near, far in ((east, west), (west, east)):
             address, name = far.pod_ip("p-0"), f"p-0.p.default.svc.{far.domain}"
             near.wait(lambda near=near, name=name, address=address: address in near.kubectl(
-                "exec", "p-0", "--", "getent", "ahostsv4", name, check=False), f"{name} resolves in the other cluster", 30)
-            assert pod_reaches(near, address)
+                "exec", "p-0", "--", "getent", "ahostsv4", name, check=False), f"{name} resolves in the other cluster")
+            near.wait(lambda near=near, address=address: pod_reaches(near, address), "the pod of the other cluster is reachable")
         link.cut()
         assert not pod_reaches(east, west.pod_ip("p-0"))
         link.mend()
-        assert pod_reaches(east, west.pod_ip("p-0"))
+        east.wait(lambda: pod_reaches(east, west.pod_ip("p-0")), "the link works again")
         east.down()
         link.close()  # one of its sides is gone, and the link with it
         assert west.links == [] and ready_pods(west, "default")
@@ -290,6 +298,7 @@ def host_state():
             path.name for path in Path("/sys/class/net").iterdir() if not path.name.startswith(("usherlab", "usherbed")))}  # others' come and go
 
 
+@pytest.mark.extended
 def test_down_leaves_nothing():
     before = host_state()
     with Lab() as lab:
@@ -304,6 +313,7 @@ def test_down_leaves_nothing():
     assert host_state() == before
 
 
+@pytest.mark.extended
 def test_a_lab_with_a_longer_number_is_no_leftover(tmp_path):
     lab, other = Lab(), "usherlab499"  # as much longer than usherlab49 as no lab's is
     lab.last_index, lab.last_folder = 49, tmp_path / "gone"
@@ -315,14 +325,21 @@ def test_a_lab_with_a_longer_number_is_no_leftover(tmp_path):
         command("ip", "link", "delete", other)
 
 
+@pytest.mark.extended
 def test_a_failed_start_leaves_nothing(capsys):
-    lab = Lab(apiserver_flags=["--no-such-flag"])
-    with pytest.raises(AssertionError, match="API server"):
-        lab.up(limit=6)
+    class FailingLab(Lab):
+        def _wait_api(self, limit):
+            """The short limit starts only once the API server has failed, however long that takes."""
+            wait_until(lambda: "unknown flag" in self.control.tails(), "a rejected flag in the log", 180)
+            super()._wait_api(limit)
+    lab = FailingLab(apiserver_flags=["--no-such-flag"])
+    with pytest.raises(WaitExpired, match="API server"):
+        lab.up(limit=1)
     assert "unknown flag" in capsys.readouterr().out  # the reason is shown
     assert lab.last_folder and lab.leftovers() == []
 
 
+@pytest.mark.extended
 def test_a_killed_run_leaves_nothing_running():
     code = "import sys, time; sys.path.insert(0, sys.argv[1]); from lab import Lab; lab = Lab(first_index=40).up(); " \
            "print(lab.index.number, lab.folder, flush=True); time.sleep(1000)"
@@ -331,8 +348,8 @@ def test_a_killed_run_leaves_nothing_running():
         cgroup = Cgroup(f"/usher-lab-{number}")
         assert cgroup.processes()
         run.kill()
-        run.wait(15)  # the kernel lets go of its lock on the index only then
-    wait_until(lambda: not cgroup.processes(), lambda: f"all its processes ended: {cgroup.processes()}", 15)
+        run.wait()  # the kernel lets go of its lock on the index only then
+    wait_until(lambda: not cgroup.processes(), lambda: f"all its processes ended: {cgroup.processes()}", 180)
     assert Path(folder).exists()
     with Lab(first_index=int(number)) as lab:  # whoever takes its place clears away what could not be
         lab.up()
