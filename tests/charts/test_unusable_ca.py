@@ -1,10 +1,9 @@
-"""The secrets Job distributes no CA that etcd cannot use. The API server is a mock on the loopback address."""
+"""The secrets Job distributes no CA that etcd cannot use. It runs here, against a real API server."""
 import base64
 import json
 import re
-import ssl
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+import shutil
+import uuid
 from pathlib import Path
 
 import pytest
@@ -16,39 +15,17 @@ IS_CA = "-addext basicConstraints=critical,CA:TRUE"
 EXPLICIT = f"{CURVE}P-256 -pkeyopt ec_param_enc:explicit {IS_CA}"
 
 
-class Api(BaseHTTPRequestHandler):
-    def reply(self, code, body):
-        text = json.dumps(body).encode()
-        self.send_response(code)
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(text)
-
-    def do_GET(self):
-        kind, name = self.path.split("?")[0].split("/")[-2:]
-        if name in self.server.objects:
-            return self.reply(200, self.server.objects[name])
-        self.reply(404, {"kind": "Status", "reason": "NotFound", "code": 404, "details": {"name": name, "kind": kind}})
-
-    def do_PUT(self):
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.server.objects[body["metadata"]["name"]] = body
-        self.reply(200, body)
-
-    do_POST = do_PUT
-
-
 class Job:
-    def __init__(self, folder):
-        self.folder = folder
-        self.certificate(f"{CURVE}P-256 {IS_CA} -addext subjectAltName=IP:127.0.0.1", "ca")
-        (folder / "token").write_text("token")
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(folder / "ca.crt", folder / "ca.key")
-        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Api)
-        self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        self.objects = self.server.objects = {}
-        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
+    def __init__(self, api, folder):
+        self.api, self.folder, self.namespace = api, folder, f"secrets-{uuid.uuid4().hex[:8]}"
+        self.kubectl("create", "namespace", self.namespace)
+        self.kubectl("create", "serviceaccount", "job")
+        self.kubectl("create", "rolebinding", "job", "--clusterrole=cluster-admin", f"--serviceaccount={self.namespace}:job")
+        (folder / "token").write_text(self.kubectl("create", "token", "job"))
+        shutil.copy(api.pki.ca, folder / "ca.crt")
+
+    def kubectl(self, *words):
+        return self.api.kubectl("-n", self.namespace, *words)
 
     def certificate(self, options, name="new"):
         (self.folder / "empty.cnf").write_text("[req]\ndistinguished_name=req\n")
@@ -57,29 +34,33 @@ class Job:
         return (self.folder / f"{name}.crt").read_bytes()
 
     def run(self, code=0):
-        env = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(self.server.server_port),
+        env = {"KUBERNETES_SERVICE_HOST": self.api.addresses.control, "KUBERNETES_SERVICE_PORT": "6443",
                "USHER_SERVICE_ACCOUNT_DIR": str(self.folder)}
-        done = charts.run(charts.AGENT, "secrets", "--pod-namespace=n", "--inventory=inventory", "--ca-secret=ca",
+        done = charts.run(charts.AGENT, "secrets", f"--pod-namespace={self.namespace}", "--inventory=inventory", "--ca-secret=ca",
                           "--peer-secret=peer", "--hosts=etcd", env=env, limit=60)
         assert done.returncode == code, done.stderr
         return done.stderr
 
     def get(self, secret, key):
-        return base64.b64decode(self.objects[secret]["data"][key])
+        secrets = {item["metadata"]["name"]: item for item in self.api.items("secrets", self.namespace)}
+        return base64.b64decode(secrets[secret]["data"][key])
+
+    def patch(self, kind, name, data):
+        self.kubectl("patch", kind, name, "--type=merge", "-p", json.dumps({"data": data}))
 
     def put(self, key, value):
-        self.objects["ca"]["data"][key] = base64.b64encode(value).decode()
+        self.patch("secret", "ca", {key: base64.b64encode(value).decode()})
 
     def trust(self, certificate):
         self.put("ca.crt", self.get("ca", "ca.crt") + certificate)
 
 
 @pytest.fixture
-def job(tmp_path):
-    job = Job(tmp_path)
+def job(api, tmp_path):
+    job = Job(api, tmp_path)
     job.run()
     yield job
-    job.server.shutdown()
+    job.kubectl("delete", "namespace", job.namespace, "--wait=false")
 
 
 @pytest.mark.parametrize("options, cause", [
@@ -114,10 +95,10 @@ def test_a_usable_ca_is_distributed(job, options):
 
 def test_a_ca_that_was_distributed_does_not_stop_renewals(job):
     job.trust(job.certificate(EXPLICIT))
-    job.objects["inventory"]["data"]["ca"] = job.get("ca", "ca.crt").decode()
-    del job.objects["peer"]
+    job.patch("configmap", "inventory", {"ca": job.get("ca", "ca.crt").decode()})
+    job.kubectl("delete", "secret", "peer")
     job.run()
-    assert "peer" in job.objects
+    assert job.get("peer", "tls.crt")
 
 
 def test_the_documented_ca_signs_whatever_the_defaults_of_openssl(job):
