@@ -20,7 +20,7 @@ BUILD_LIMIT_S = 5400
 LOW_PRIORITY = "echo 10 2>/dev/null >/proc/self/autogroup; renice -n 10 $$ >/dev/null; "
 PROGRAMS = "make -j2 all test-programs"
 TOOLS = {
-    Kind.CLUSTER: "make tools s3-server && tests/tools/build-go-client",
+    Kind.CLUSTER: "make cluster-tools",
     # The image is built once, because a second build would replace its file while the other suite reads it.
     Kind.PODS: f"tests/tools/deps charts kube && tests/kube/can-run && make tools && tests/kube/prepare >{ledger.FOLDER}/image",
 }

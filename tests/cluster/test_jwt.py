@@ -108,7 +108,6 @@ needs_login_with_an_invalid_token = pytest.mark.versions("3.5", "3.6", "3.7")
 
 
 @pytest.mark.every_version
-@pytest.mark.builds_tools
 def test_a_client_outlives_a_join_and_a_rolling_restart(bed):
     """Where etcd has the flags for it, the new member gets its data from a snapshot, which has no simple tokens."""
     short_log = ["--snapshot-count=100", "--snapshot-catchup-entries=10"] if bed.version >= "3.6" else []
@@ -128,7 +127,6 @@ def test_a_client_outlives_a_join_and_a_rolling_restart(bed):
         assert [go.ask(f"use {pods[2].secure}"), go.ask("put")] == ["ok", "ok"]
 
 
-@pytest.mark.builds_tools
 def test_a_client_outlives_a_restore(bed, deploy):
     """The client logs in long after the snapshot. A simple token would name a Raft index that the restored cluster has not reached."""
     pods = production_pods(bed, 2, [jwt_flag(bed)])
@@ -148,7 +146,6 @@ def test_a_client_outlives_a_restore(bed, deploy):
 
 
 @needs_login_with_an_invalid_token
-@pytest.mark.builds_tools
 def test_a_running_cluster_switches_by_a_rolling_restart(bed):
     pods = production_pods(bed, 3, [])
     start_with_auth(pods)
@@ -168,7 +165,6 @@ def test_a_running_cluster_switches_by_a_rolling_restart(bed):
 
 @pytest.mark.parametrize("cause", ["expiry", "user-added"])
 @needs_login_with_an_invalid_token
-@pytest.mark.builds_tools
 def test_an_outdated_token_opens_no_further_watch_on_its_stream(bed, cause):
     """The limit that docs/security.md describes, and its workaround."""
     pod, = production_pods(bed, 1, [jwt_flag(bed, "10s" if cause == "expiry" else "5m")])

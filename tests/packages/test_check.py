@@ -28,11 +28,9 @@ class Checkout:
     def __init__(self, folder):
         self.folder = folder
         shutil.copytree(ROOT / "tests/check", folder / "tests/check")
-        (folder / "tests/tools").mkdir()
         for name in ("run", "summary"):
             shutil.copy(ROOT / "tests" / name, folder / "tests")
-        (folder / "tests/tools/build-go-client").symlink_to(shutil.which("true"))
-        files = {"Makefile": "all test-programs tools s3-server:\n\t@:\n", ".gitignore": "build\n", "source": "1", "page.md": "1",
+        files = {"Makefile": "all test-programs cluster-tools:\n\t@:\n", ".gitignore": "build\n", "source": "1", "page.md": "1",
                  "tests/check/suites.py": (ROOT / "tests/check/suites.py").read_text() + TABLE,
                  **dict.fromkeys(("first", "second", "lint", "soak"), PASSES)}
         for name, text in files.items():
