@@ -8,7 +8,7 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 HEAD = """
-import pathlib, subprocess, pytest
+import pathlib, socket, subprocess, pytest
 from bed.process import wait_until
 def fails_once():
     mark = pathlib.Path(__file__).with_name("failed")
@@ -37,7 +37,8 @@ def named(lines, label):
 @pytest.mark.parametrize("body, flags", [
     ("if fails_once(): expire()", ()),
     ("if fails_once(): expire()", ("-n", "1")),
-    ("if fails_once(): subprocess.run(['sleep', '60'], timeout=0.01)", ())], ids=["condition", "in-a-worker", "command"])
+    ("if fails_once(): subprocess.run(['sleep', '60'], timeout=0.01)", ()),
+    ("ends = socket.socketpair()\nends[0].settimeout(0.01)\nif fails_once(): ends[0].recv(1)", ())], ids=["condition", "in-a-worker", "command", "request"])
 def test_an_expired_wait_is_retried_and_named(tmp_path, body, flags):
     code, lines = run_test(tmp_path, body, *flags)
     assert (code, lines[-1], named(lines, "retried")) == (0, "2 passed, 0 failed", ["test_it"])

@@ -17,7 +17,7 @@ IS_STRICT = os.environ.get("USHER_STRICT") == "1"
 
 def is_expired_wait(error):
     """A wait that expires in the cleanup after another failure does not count: it would hide that failure from the verdict."""
-    if not isinstance(error, (WaitExpired, subprocess.TimeoutExpired)):
+    if not isinstance(error, (WaitExpired, subprocess.TimeoutExpired, TimeoutError)):
         return False
     return error.__context__ is None or is_expired_wait(error.__context__)
 
