@@ -220,7 +220,7 @@ class Kubectl:
         """Returns False if the pod has no node."""
         spec = self._find_named(["pod", name])["spec"]
         if container not in [one["name"] for one in spec.get("initContainers", []) + spec["containers"]]:
-            raise KubectlError(f"error: container {container} is not valid for pod {name}")
+            raise server_error(failure(400, "BadRequest", f"container {container} is not valid for pod {name}"))
         return name == TEMPORARY_POD or "nodeName" in spec
 
     def _logs(self, arguments):

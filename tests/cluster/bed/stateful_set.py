@@ -51,7 +51,9 @@ def pod_template(env, secret=(), native_sidecar=True):
     variables = [{"name": name, "value": value} for name, value in env.items()]
     variables += [{"name": name, "valueFrom": {"secretKeyRef": {"name": "credentials", "key": name}}} for name in secret]
     agent, init, etcd = {"name": "usher", "image": "etcd-usher", "env": variables}, {"name": "usher-init", "env": variables}, {"name": "etcd"}
-    spec = {"initContainers": [agent], "containers": [etcd]} if native_sidecar else {"initContainers": [init], "containers": [etcd, agent]}
+    spec = {"initContainers": [init], "containers": [etcd, agent]}
+    if native_sidecar:
+        spec = {"initContainers": [{"name": "usher-install"}, agent], "containers": [etcd]}
     return {"metadata": {"labels": {"app": "etcd"}}, "spec": spec}
 
 
