@@ -1,104 +1,101 @@
-"""`kubectl usher values` for a source that was installed with values-production.yaml. A real kubectl talks to a mock API server on loopback."""
+"""`kubectl usher values` for a source that was installed with values-production.yaml. kubectl and the API server are real."""
 import base64
+import dataclasses
 import json
 import os
 import re
-import shutil
 import subprocess
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+import uuid
 from pathlib import Path
 
 import charts
 import pytest
 import yaml
+from test_api_server import FOREIGN_KINDS
 from test_backup_encryption import RECIPIENTS
 
 PLUGIN = Path(charts.ROOT, "plugin/kubectl-usher")
 PRODUCTION = str(Path(charts.CHART, "values-production.yaml"))
-GROUPS = {"v1": {"secrets": "Secret", "services": "Service", "pods": "Pod", "persistentvolumeclaims": "PersistentVolumeClaim"},
-          "apps/v1": {"statefulsets": "StatefulSet"}, "batch/v1": {"cronjobs": "CronJob"}, "networking.k8s.io/v1": {"networkpolicies": "NetworkPolicy"}}
-KINDS = {plural: kind for kinds in GROUPS.values() for plural, kind in kinds.items()}
+KINDS = "secrets,services,configmaps,serviceaccounts,roles,rolebindings,statefulsets,cronjobs,networkpolicies,poddisruptionbudgets"
 SECRETS = {"etcd-ca": ("kubernetes.io/tls", {"tls.crt": "the CA", "tls.key": "the key of the CA", "ca.crt": "the bundle"}),
            "etcd-auth": ("Opaque", {"password": "the password"}), "etcd-jwt": ("Opaque", {"jwt.key": "the key"})}
-
-
-class Api(BaseHTTPRequestHandler):
-    """Discovery, get, list and create for the kinds in GROUPS."""
-
-    def log_message(self, *_):
-        pass
-
-    def reply(self, code, body):
-        data = json.dumps(body).encode()
-        self.send_response(code)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(data)))
-        self.end_headers()
-        self.wfile.write(data)
-
-    def refuse(self, code, reason):
-        self.reply(code, {"apiVersion": "v1", "kind": "Status", "status": "Failure", "reason": reason, "code": code})
-
-    def do_GET(self):
-        path = self.path.split("?")[0]
-        self.server.paths.append(path)
-        version = path.split("/", 2)[-1]
-        if path == "/api":
-            return self.reply(200, {"kind": "APIVersions", "versions": ["v1"]})
-        if path == "/apis":
-            groups = [{"name": name.split("/")[0], "versions": [{"groupVersion": name, "version": "v1"}]} for name in GROUPS if "/" in name]
-            return self.reply(200, {"kind": "APIGroupList", "groups": groups})
-        if path == "/openapi/v2":  # an empty protobuf document: kubectl validates nothing
-            self.send_response(200)
-            return self.end_headers()
-        if version in GROUPS:
-            resources = [{"name": plural, "kind": kind, "namespaced": True, "verbs": ["get", "list", "create"]} for plural, kind in GROUPS[version].items()]
-            return self.reply(200, {"kind": "APIResourceList", "groupVersion": version, "resources": resources})
-        match = re.search(r"/namespaces/([^/]+)/(\w+)(?:/([^/]+))?$", path)
-        if match and match[2] in self.server.forbidden:
-            return self.refuse(403, "Forbidden")
-        items = [item for item in self.server.objects if match and (item["metadata"]["namespace"], item["kind"]) == (match[1], KINDS[match[2]])]
-        if match and not match[3]:
-            return self.reply(200, {"apiVersion": "v1", "kind": "List", "items": items})
-        named = [item for item in items if item["metadata"]["name"] == match[3]]
-        return self.reply(200, named[0]) if named else self.refuse(404, "NotFound")
-
-    def do_POST(self):
-        item = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.server.objects.append(item)
-        self.reply(201, item)
 
 
 def encoded(data):
     return {key: base64.b64encode(value.encode()).decode() for key, value in data.items()}
 
 
+class Objects(list):
+    """The objects in a namespace when it was read."""
+
+    def __init__(self, api, namespace):
+        super().__init__(api.get(KINDS, "-n", namespace)["items"])
+        self.api, self.namespace = api, namespace
+
+    def append(self, item):
+        create(self.api, self.namespace, [item])
+
+
+def create(api, namespace, items):
+    items = [charts.without(item, "metadata.namespace") for item in items]
+    api.kubectl("create", "-n", namespace, "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+
+
+@dataclasses.dataclass
+class Site:
+    api: object
+    namespace: str
+
+    @property
+    def objects(self):
+        return Objects(self.api, self.namespace)
+
+
 class Sites:
-    def __init__(self, folder, west, east):
-        self.folder, self.west, self.east = folder, west, east
-        servers = {"west": west, "east": east}
-        (folder / "config").write_text(json.dumps({
-            "apiVersion": "v1", "kind": "Config", "contexts": [{"name": name, "context": {"cluster": name}} for name in servers],
-            "clusters": [{"name": name, "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}} for name, server in servers.items()]}))
-        kubectl = charts.kubectl_path() or shutil.which("kubectl") or pytest.skip("there is no kubectl")
-        self.env = {"PATH": f"{os.path.dirname(kubectl)}:{os.environ['PATH']}", "HOME": str(folder), "KUBECONFIG": str(folder / "config"), "BASH_COMPAT": "3.2"}
+    """Two contexts of one API server. Each has a user of its name, and only east has access to `other_namespace`."""
+
+    def __init__(self, api, folder):
+        self.api, self.folder = api, folder
+        self.namespace, self.other_namespace = (f"{name}-{uuid.uuid4().hex[:8]}" for name in ("prod", "other"))
+        self.west = self.east = Site(api, self.namespace)
+        for namespace, users in ((self.namespace, ["west", "east"]), (self.other_namespace, ["east"])):
+            api.kubectl("create", "namespace", namespace)
+            api.kubectl("create", "rolebinding", "users", "-n", namespace, "--clusterrole=cluster-admin", *(f"--user={user}" for user in users))
+        config = json.loads(api.kubeconfig.read_text())
+        (folder / "config").write_text(json.dumps(config | {
+            "current-context": "", "users": [{"name": name, "user": config["users"][0]["user"] | {"as": name}} for name in ("west", "east")],
+            "contexts": [{"name": name, "context": {"cluster": "lab", "user": name}} for name in ("west", "east")]}))
+        (folder / "calls").touch()
+        (folder / "kubectl").write_text(f'#!/bin/sh\nprintf "%s\\n" "$*" >>{folder}/calls\nexec {api.bin}/kubectl "$@"\n')
+        (folder / "kubectl").chmod(0o755)
+        self.env = api.env() | {"PATH": f"{folder}:{os.environ['PATH']}", "KUBECONFIG": str(folder / "config"), "BASH_COMPAT": "3.2"}
+
+    @property
+    def requests(self):
+        """The calls of kubectl that reach an API server."""
+        return [call for call in (self.folder / "calls").read_text().splitlines() if not re.search(r"\bconfig (view|get-contexts)", call)]
 
     def install_source(self, *words):
-        self.source = charts.objects("-n", "prod", "-f", PRODUCTION, "--set", "usher.image.repository=mine/usher,auth.jwt.enabled=true", *words)
-        self.west.objects += self.source + [{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": "prod", "uid": "1"}, "type": kind,
-                                             "data": encoded(data)} for name, (kind, data) in SECRETS.items()]
+        self.source = charts.objects("-n", self.namespace, "-f", PRODUCTION, "--set", "usher.image.repository=mine/usher,auth.jwt.enabled=true", *words)
+        secrets = [{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "type": kind, "data": encoded(data)}
+                   for name, (kind, data) in SECRETS.items()]
+        create(self.api, self.namespace, [item for item in self.source if item["kind"] not in {*FOREIGN_KINDS, "Pod"}] + secrets)
+
+    def allow_the_source_only(self, resources):
+        self.api.kubectl("create", "role", "west", "-n", self.namespace, "--verb=get,list", f"--resource={resources}")
+        self.api.kubectl("create", "rolebinding", "west", "-n", self.namespace, "--role=west", "--user=west")
+        self.api.kubectl("delete", "rolebinding", "users", "-n", self.namespace)
 
     def values(self, *words):
         """Returns the objects of the target."""
-        done = charts.run(PLUGIN, "values", "--from", "west", "-n", "prod", *words, env=self.env)
+        done = charts.run(PLUGIN, "values", "--from", "west", "-n", self.namespace, *words, env=self.env)
         assert done.returncode == 0, done.stderr
         self.text, self.warnings = done.stdout, done.stderr
         (self.folder / "east.yaml").write_text(self.text)
         return self.target()
 
     def target(self, *words):
-        space = "other" if "-n other" in self.text else "prod"
+        space = self.other_namespace if f"-n {self.other_namespace}" in self.text else self.namespace
         return charts.objects("-n", space, *words, "-f", str(self.folder / "east.yaml"))
 
     def run_printed_commands(self):
@@ -110,15 +107,10 @@ class Sites:
 
 
 @pytest.fixture
-def sites(tmp_path):
-    servers = [ThreadingHTTPServer(("127.0.0.1", 0), Api) for _ in range(2)]
-    for server in servers:
-        server.objects, server.paths, server.forbidden = [], [], set()
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-    yield Sites(tmp_path, *servers)
-    for server in servers:
-        server.shutdown()
-        server.server_close()
+def sites(api, tmp_path):
+    sites = Sites(api, tmp_path)
+    yield sites
+    api.kubectl("delete", "namespace", sites.namespace, sites.other_namespace, "--wait=false")
 
 
 def job_settings(found):
@@ -140,7 +132,7 @@ def test_the_target_has_the_settings_of_the_source(sites):
     job = job_settings(target)
     assert job["ca-secret"] == "etcd-b-ca" and "password-secret" not in job
     hosts = set(job["hosts"].split(","))
-    assert {"*.etcd-b-headless.prod.svc.cluster.local", "etcd", "etcd.prod.svc.cluster.local", "etcd.example.com"} <= hosts
+    assert {f"*.etcd-b-headless.{sites.namespace}.svc.cluster.local", "etcd", f"etcd.{sites.namespace}.svc.cluster.local", "etcd.example.com"} <= hosts
     assert not [host for host in hosts if "etcd-headless" in host]
     _, clients, peers, metrics = rules_of(target)
     assert [clients, metrics] == rules_of(sites.source)[1:]
@@ -150,19 +142,20 @@ def test_the_target_has_the_settings_of_the_source(sites):
 
 def test_the_printed_commands_copy_the_secrets_and_open_the_source(sites):
     sites.install_source()
-    target = sites.values("--to", "east", "--to-namespace", "other", "--peer-cidrs", "10.0.0.0/8")
-    assert not [path for path in sites.west.paths if "/secrets" in path] and not sites.east.paths
+    target = sites.values("--to", "east", "--to-namespace", sites.other_namespace, "--peer-cidrs", "10.0.0.0/8")
+    assert sites.requests and not [call for call in sites.requests if " get secret" in call or "--context west " not in call]
     assert len(sites.run_printed_commands()) == 4
+    copies = Objects(sites.api, sites.other_namespace)
     for source, (kind, data) in SECRETS.items():
-        name = source.replace("etcd", "etcd-b")
-        assert charts.only(sites.east.objects, "Secret", name) == {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": "other"},
-                                                                   "type": kind, "data": encoded(data)}
+        copy = charts.only(copies, "Secret", source.replace("etcd", "etcd-b"))
+        assert (copy["type"], copy["data"]) == (kind, encoded(data))
     job = job_settings(target)
     mounted = {volume["secret"]["secretName"] for volume in charts.pod_of(target)["volumes"] if "secret" in volume}
-    assert mounted == {"etcd-b-auth", "etcd-b-jwt", job["server-secret"], job["peer-secret"]} and "etcd.other.svc.cluster.local" in job["hosts"].split(",")
+    assert mounted == {"etcd-b-auth", "etcd-b-jwt", job["server-secret"], job["peer-secret"]}
+    assert f"etcd.{sites.other_namespace}.svc.cluster.local" in job["hosts"].split(",")
     policy = charts.only(sites.west.objects, "NetworkPolicy", "etcd-migration")["spec"]
     assert policy["podSelector"] == charts.only(sites.source, "NetworkPolicy")["spec"]["podSelector"]
-    assert policy["ingress"] == [{"from": [{"ipBlock": {"cidr": "10.0.0.0/8"}}], "ports": [{"port": 2379}, {"port": 2380}, {"port": 2383}]}]
+    assert policy["ingress"] == [{"from": [{"ipBlock": {"cidr": "10.0.0.0/8"}}], "ports": [{"port": port, "protocol": "TCP"} for port in (2379, 2380, 2383)]}]
 
 
 @pytest.mark.parametrize("values, flags", [
@@ -191,7 +184,7 @@ def test_what_cannot_be_copied_is_reported(sites):
     assert len(rules_of(sites.values())) == 3, "without address ranges, the peer port stays closed"
     for fact in ("--peer-cidrs", "s3://backups/etcd", "--context TARGET_CONTEXT"):
         assert fact in sites.text and fact in sites.warnings
-    sites.west.forbidden = {"cronjobs", "networkpolicies"}
+    sites.allow_the_source_only("statefulsets,pods,services,persistentvolumeclaims")
     sites.values()
     assert "CronJob etcd-secrets" in sites.warnings and "NetworkPolicies" in sites.warnings and "generate" not in yaml.safe_load(sites.text)["tls"]
 
@@ -199,7 +192,7 @@ def test_what_cannot_be_copied_is_reported(sites):
 def test_encrypted_continuous_backup_is_carried_over(sites):
     location = ("--set", "snapshots.to=s3://backups/etcd,snapshots.s3.secretName=s3")
     sites.install_source(*location, "--set", f"snapshots.changes=10s,snapshots.compress=true,snapshots.recipients={{{RECIPIENTS}}}")
-    done = charts.run(PLUGIN, "values", "--from", "west", "-n", "prod", env=sites.env)
+    done = charts.run(PLUGIN, "values", "--from", "west", "-n", sites.namespace, env=sites.env)
     assert yaml.safe_load(done.stdout)["snapshots"] == {"changes": "10s", "compress": True, "recipients": RECIPIENTS.split(",")}
     assert "snapshots.changes" in done.stderr and "snapshots.changes" in charts.helm("template", charts.CHART, "-f", "-", input=done.stdout).stderr
     target = charts.objects("-f", "-", *location, input=done.stdout)
@@ -217,14 +210,14 @@ def test_a_certificate_of_the_user_beside_a_generated_one(sites):
 @pytest.mark.parametrize("which", ["client", "peer"])
 def test_a_source_that_is_enabling_tls_is_refused(sites, which):
     sites.install_source("--set", f"tls.{which}.keepPlaintext=true")
-    done = charts.run(PLUGIN, "values", "--from", "west", "-n", "prod", env=sites.env)
+    done = charts.run(PLUGIN, "values", "--from", "west", "-n", sites.namespace, env=sites.env)
     assert (done.returncode, done.stdout) == (3, "") and f"tls.{which}.keepPlaintext" in done.stderr
 
 
 @pytest.mark.parametrize("words", [("--peer-cidrs", "10.0.0.1"), ("--peer-cidrs", '10.0.0.0/8"}'), ("--to", "nowhere"), ("--to", "east", "--token", "x")])
 def test_wrong_flags(sites, words):
     done = charts.run(PLUGIN, "values", "--from", "west", *words, env=sites.env)
-    assert (done.returncode, done.stdout) == (2, "") and not sites.west.paths
+    assert (done.returncode, done.stdout) == (2, "") and not sites.requests
 
 
 def test_the_target_has_a_wal_volume_if_the_source_has_one(sites):
