@@ -1,8 +1,7 @@
 """Helm 3 and helm 4 both: the same objects come out, and neither fails over a number that `kubectl scale` has set."""
+import copy
 import json
-import os
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+import uuid
 
 import pytest
 
@@ -26,67 +25,36 @@ def test_helm_4_says_what_is_wrong():
         assert done.returncode != 0 and expected in done.stderr
 
 
-class Answers(BaseHTTPRequestHandler):
-    """As much of an API server as helm asks for a dry run and a template's `lookup`: which kinds there are, and the one StatefulSet."""
-
-    def do_GET(self):
-        body = self.server.known.get(self.path.split("?")[0])
-        text = json.dumps(body or {"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "NotFound", "code": 404}).encode()
-        self.send_response(200 if body else 404)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(text)
-
-    def log_message(self, *_):
-        pass
-
-
-KINDS = {"v1": ["ConfigMap", "Pod", "Service", "ServiceAccount"], "apps/v1": ["StatefulSet"], "policy/v1": ["PodDisruptionBudget"],
-         "rbac.authorization.k8s.io/v1": ["Role", "RoleBinding"]}
-
-
-def resources_of(version):
-    return {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": version, "resources": [
-        {"name": kind.lower() + "s", "singularName": kind.lower(), "namespaced": True, "kind": kind, "verbs": ["get", "create"]} for kind in KINDS[version]]}
-
-
 @pytest.fixture
-def live(tmp_path):
+def live(api):
     """live(SET): what a chart renders beside that live StatefulSet."""
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Answers)
-    server.known = {
-        "/version": {"major": "1", "minor": "34", "gitVersion": "v1.34.0"},
-        "/api": {"kind": "APIVersions", "versions": ["v1"]},
-        "/apis": {"kind": "APIGroupList", "apiVersion": "v1", "groups": [
-            {"name": version.split("/")[0], "versions": [{"groupVersion": version, "version": "v1"}], "preferredVersion": {"groupVersion": version, "version": "v1"}}
-            for version in KINDS if "/" in version]},
-    }
-    server.known.update({f"/{'apis' if '/' in version else 'api'}/{version}": resources_of(version) for version in KINDS})
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    config = tmp_path / "kubeconfig"
-    config.write_text(json.dumps({
-        "apiVersion": "v1", "kind": "Config", "current-context": "c", "users": [{"name": "u", "user": {}}],
-        "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}], "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}))
+    namespace = f"live-{uuid.uuid4().hex[:8]}"
+    api.kubectl("create", "namespace", namespace)
 
-    def render(pod_set, *words, pods=(), **more):
-        server.known["/api/v1/namespaces/default/pods"] = {
-            "apiVersion": "v1", "kind": "PodList", "items": [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}} for name in pods]}
+    def render(pod_set, *words, pods=(), others=(), **more):
+        items = [*others, *({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": POD} for name in pods)]
+        if pods:
+            api.wait(lambda: api.items("serviceaccounts", namespace), "the default service account")
         if pod_set:
-            server.known["/apis/apps/v1/namespaces/default/statefulsets/etcd"] = pod_set
-        return charts.objects("--dry-run=server", "--disable-openapi-validation", *words, kubeconfig=config, **more)
+            items.append(copy.deepcopy(pod_set))
+            items[-1]["metadata"]["annotations"]["meta.helm.sh/release-namespace"] = namespace
+        if items:
+            api.kubectl("create", "-n", namespace, "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+        return charts.objects("-n", namespace, "--dry-run=server", "--disable-openapi-validation", *words, kubeconfig=api.kubeconfig, **more)
     yield render
-    server.shutdown()
+    api.kubectl("delete", "namespace", namespace, "--wait=false")
 
 
+POD = {"containers": [{"name": "other", "image": "other"}]}
 WAITS = "join.waitForMigration=true,join.endpoints={http://west:2379}"
 
 
 def running(replicas, last="3"):
     """A live set: installed with `last` members, scaled by kubectl since."""
-    annotations = {"meta.helm.sh/release-name": "etcd", "meta.helm.sh/release-namespace": "default", **({"etcd-usher.io/replica-count": last} if last else {})}
-    return {"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": {"replicas": replicas, "template": {"spec": {"containers": []}}},
-            "metadata": {"name": "etcd", "namespace": "default", "labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": annotations}}
+    annotations = {"meta.helm.sh/release-name": "etcd", **({"etcd-usher.io/replica-count": last} if last else {})}
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": "etcd"}}, "template": {"metadata": {"labels": {"app": "etcd"}}, "spec": POD}}
+    return {"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": spec,
+            "metadata": {"name": "etcd", "labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": annotations}}
 
 
 @pytest.mark.parametrize("major, words, pod_set, expected", [
@@ -130,7 +98,7 @@ def test_an_upgrade_keeps_orphaned_pods(live, words, pods, expected):
 def test_a_set_on_openshift_keeps_its_user(live, user, asks):
     """It runs as 65532 because somebody allowed it to: another user could not read the volumes, and none is root with the SCC anyuid."""
     pod_set = running(3)
-    pod_set["spec"]["template"] = {"spec": {"securityContext": {"runAsUser": user} if user else {}}}
+    pod_set["spec"]["template"]["spec"] = POD | {"securityContext": {"runAsUser": user} if user else {}}
     found = live(pod_set, "--api-versions", "security.openshift.io/v1")
     assert charts.pod_of(found)["securityContext"].get("runAsUser") == asks
 
