@@ -1,4 +1,4 @@
-"""The chart on an old and a new Kubernetes release. USHER_KUBERNETES selects another one for the life cycle."""
+"""The chart on the oldest and the newest Kubernetes release that the README names. USHER_KUBERNETES selects another one for the life cycle."""
 import json
 import os
 
