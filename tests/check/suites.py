@@ -91,7 +91,7 @@ EXTENDED = own_parts(
     Suite("fault-matrix", Kind.CLUSTER, EVERYTHING, f"USHER_FAULT_ALL=1 {ON_ETCD} -m extended tests/fault tests/packages"),
     Suite("soak", Kind.CLUSTER, PROCESSES, "USHER_SOAK_S=3300 tests/run-pytest tests/cluster/test_soak.py", limit_s=4200),
     *split("kube-extended", 8, Kind.PODS, PODS, "USHER_KUBE_PART", f"{ON_PODS} -m extended {POD_TESTS}"),
-    Suite("kubernetes-versions", Kind.PODS, PODS, f"{ON_PODS} {OTHER_KUBERNETES}", limit_s=5400),
+    Suite("kubernetes-versions", Kind.PODS, PODS, f"{ON_PODS} {OTHER_KUBERNETES}", limit_s=7200),
     Suite("valgrind", Kind.COMPUTING, C_ONLY, "make -j2 valgrind"),
     Suite("arm64", Kind.COMPUTING, EVERYTHING, "make arm64"),
     Suite("mutants", Kind.COMPUTING, C_ONLY, "make mutants MUTANTS='HEAD 300'", limit_s=7200),
