@@ -18,6 +18,7 @@ from test_tls_and_auth import Authority, tls_set
 pytestmark = [pytest.mark.slow, pytest.mark.one_version]
 SOAK_S = int(os.environ.get("USHER_SOAK_S", "240"))
 FIRST_ROUNDS = 4  # libraries fill their caches
+FILES_MARGIN = 1  # a busy sidecar can have one more connection open throughout a round. A leak in each round adds at least four
 ALLOCATED_ROOM_KIB = 64  # one more open TLS connection
 RESIDENT_ROOM = 1.1  # the same blocks spread over more pages as the heap fragments
 # glibc keeps up to seven freed blocks of each of 64 sizes for each thread. That cache fills slowly, and counts as allocated.
@@ -52,7 +53,7 @@ def check_growth(rounds):
     print(f"{len(rounds)} rounds; the medians of {Usage._fields} for each pod were:\n{course}")
     assert len(usual_first) == len(usual_last) == 3, "the sampling has failed"
     for pod in range(3):
-        assert least_last[pod].files <= usual_first[pod].files
+        assert least_last[pod].files <= usual_first[pod].files + FILES_MARGIN
         assert usual_last[pod].allocated_kib <= usual_first[pod].allocated_kib + ALLOCATED_ROOM_KIB
         # Free pages stay resident until the agent trims its heap, once a minute.
         assert least_last[pod].resident_kib <= least_first[pod].resident_kib * RESIDENT_ROOM
