@@ -42,8 +42,8 @@ NOT_GUIDES = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md
 PODS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "tests/cluster/test_*",
                "tests/charts/test_*")
 
-# Two suites run at a time. Five workers in each keep two cores busy, because a scenario mostly waits for etcd.
-ON_ETCD = "tests/run-pytest -n 5 --dist loadgroup"
+# Two suites run at a time. Four workers in each keep two cores busy, and more only make etcd slower.
+ON_ETCD = "tests/run-pytest -n 4 --dist loadgroup"
 ON_PODS = "tests/run-pytest --durations=0 --durations-min=5"
 LONG_SCENARIO, OTHER_KUBERNETES = "tests/kube/test_long_scenario.py", "tests/kube/test_kubernetes_versions.py"
 POD_TESTS = f"tests/kube --ignore={LONG_SCENARIO} --ignore={OTHER_KUBERNETES}"
