@@ -60,6 +60,7 @@ def test_probes_and_backups_go_on(bed, s3, tokens):  # noqa: F811
     pods = secure_pods(bed, s3, 3)
     for pod in pods:
         pod.etcd_flags += [jwt_flag(bed)] if tokens == "jwt" else []
+        pod.etcd_flags.append("--bcrypt-cost=4")  # at the default cost, two logins on a busy machine outlast the 2.5 s for which a read counts
     start(bed, pods)
     write_passwords(bed, NEW, PASSWORD)
     restart_in_turn(pods)

@@ -312,7 +312,9 @@ def test_large_values_and_one_large_delete_fit_in_memory(bed, s3):
             samples.append((resident_mib(pod), len(children(pod))))
     threading.Thread(target=sample, daemon=True).start()
     for first in range(0, keys, 10_000):
-        call(pod.client, "/v3/kv/txn", {"success": [{"request_put": {"key": b64(b"/many/%032d" % number)}} for number in range(first, first + 10_000)]}, 120)
+        puts = {"success": [{"request_put": {"key": b64(b"/many/%032d" % number)}} for number in range(first, first + 10_000)]}
+        # On a busy machine, so large a transaction can outlast etcd's request timeout. Repeating it is harmless.
+        wait_until(lambda: unless_refused(lambda: call(pod.client, "/v3/kv/txn", puts, 120)), "etcd acknowledges 10,000 puts", 300)
     for number in range(30):
         call(pod.client, "/v3/kv/put", {"key": b64(b"large-%d" % (number % 3)), "value": base64.b64encode(os.urandom(1_500_000)).decode()}, 120)
     revision = put(pod, "before") + 1
