@@ -216,16 +216,16 @@ class Kubectl:
         return SUCCESS
 
     # -- containers --
-    def _check_container(self, name, container):
-        """Returns False if the pod has no node."""
+    def _check_container(self, name, container, prefix="Error from server (BadRequest)"):
+        """Returns False if the pod has no node. `prefix` starts the error about an unknown container."""
         spec = self._find_named(["pod", name])["spec"]
         if container not in [one["name"] for one in spec.get("initContainers", []) + spec["containers"]]:
-            raise server_error(failure(400, "BadRequest", f"container {container} is not valid for pod {name}"))
+            raise KubectlError(f"{prefix}: container {container} is not valid for pod {name}")
         return name == TEMPORARY_POD or "nodeName" in spec
 
     def _logs(self, arguments):
         name, container = arguments[0], value_of("-c", arguments)
-        if not self._check_container(name, container):
+        if not self._check_container(name, container, prefix="error"):  # for logs, kubectl checks the name itself
             return SUCCESS
         log = self._pod(name).folder / {"usher-init": "init.log", "usher": "sidecar.log", "etcd": "etcd.log"}[container]
         if not log.exists():
@@ -279,7 +279,8 @@ class Kubectl:
         self.changes.append(verb)
 
     def _scale(self, arguments):
-        self._find_named(arguments)
+        if not self._find(resource_of(arguments[0]), arguments[1]):
+            raise KubectlError(f'error: no objects passed to scale statefulsets.apps "{arguments[1]}" not found')
         self._record_change("scale")
         self.set.replicas = int(arguments[-1].removeprefix("--replicas="))
         return SUCCESS
