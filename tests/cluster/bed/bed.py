@@ -136,13 +136,13 @@ class Pod:
     def start_and_wait(self, *extra, **how):
         return self.start(*extra, **how).wait_ready()
 
-    def stop(self, hook=True, hook_code=0):
-        """As the kubelet: the hook first, then SIGTERM to all. The hook must exit with hook_code."""
+    def stop(self, hook=True):
+        """As the kubelet: the hook first, then SIGTERM to all. The hook must succeed."""
         if hook and self.sidecar is not None:
             wait_until(lambda: (self.plan / "control.sock").exists() or not self.sidecar.is_running, f"{self.name}'s sidecar listens for the hook")
         if hook and self.sidecar is not None and self.sidecar.is_running:
             done = subprocess.run([self.launcher, "leave"], env=self.env(), capture_output=True, text=True, timeout=60)
-            assert done.returncode == hook_code, f"{self.name}: the preStop hook exited with {done.returncode}: {done.stdout}{done.stderr}"
+            assert done.returncode == 0, f"{self.name}: the preStop hook exited with {done.returncode}: {done.stdout}{done.stderr}"
         for process in (self.etcd, self.sidecar):
             if process is not None:
                 process.signal(15)
