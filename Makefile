@@ -333,7 +333,7 @@ test: ## run the test suites that finish in minutes
 	@tests/tools/deps build demo test
 	@tests/run test
 
-check: ## run every kind of test, except suites that have passed with the same inputs (two hours); PART=cluster-1 runs one of `tests/run parts`
+check: ## run every kind of test, except suites that have passed with the same inputs; PART=cluster-1 runs one of `tests/run parts`
 	@tests/tools/deps build demo test lint static
 	@tests/run check $(PART)
 
