@@ -64,8 +64,6 @@ def pytest_testnodedown(node):
 def pytest_terminal_summary(terminalreporter):
     if LEFT_OUT:
         terminalreporter.write_line(f"sample: the fast scenarios on pods without {', '.join(LEFT_OUT)}; repeat with USHER_HALF={HALF} make test-kube")
-    if PARTS > 1:
-        terminalreporter.write_line(f"sample: part {PART}/{PARTS} of the scenarios on pods; repeat with USHER_KUBE_PART={PART}/{PARTS} make test-kube-all")
     for report in (*terminalreporter.stats.get("passed", []), *terminalreporter.stats.get("failed", [])):
         if sample := dict(report.user_properties).get("sample"):  # a report also reaches this process from a worker
             terminalreporter.write_line(f"sample: {sample}")
