@@ -7,7 +7,7 @@ from pathlib import Path
 import charts
 import pytest
 
-sys.path.append(str(Path(charts.ROOT, "tests/cluster")))
+sys.path += [str(Path(charts.ROOT, "tests", suite)) for suite in ("cluster", "packages")]
 from bed import Bed  # noqa: E402
 from bed.everyday import DeletableSet, EverydayKubectl  # noqa: E402
 

@@ -1,4 +1,5 @@
 """The fake kubectl of tests/cluster against the real one: both run the same commands, and must agree on what the plugin reads in their output."""
+import itertools
 import json
 import os
 import re
@@ -12,8 +13,10 @@ from test_on_pods import IMAGES
 from bed import jsonpath
 from bed.kubectl import TEMPORARY_POD
 from bed.process import wait_until
+from kubectl_stub import KUBECTL, with_three_pods
 
 PLUGIN = Path(charts.ROOT, "plugin/kubectl-usher").read_text()
+TEMPLATES = {*re.findall(r"'jsonpath=([^']*)'", PLUGIN), *re.findall(r"statefulset_field \S+ '([^']*)'", PLUGIN)}
 # Templates that the plugin assembles from variables, and cases that the objects of the chart do not have.
 MORE_TEMPLATES = [
     '{.spec.template.spec.initContainers[?(@.name=="usher")].env}{.spec.template.spec.containers[?(@.name=="usher")].env}',
@@ -66,7 +69,7 @@ def pair(pods, fake_bed):
 
 
 def test_the_templates_of_the_plugin_on_real_objects(api, tmp_path):
-    templates = {*re.findall(r"'jsonpath=([^']*)'", PLUGIN), *re.findall(r"statefulset_field \S+ '([^']*)'", PLUGIN), *MORE_TEMPLATES} - {"{..namespace}"}
+    templates = {*TEMPLATES, *MORE_TEMPLATES} - {"{..namespace}"}
     assert len(templates) > 40
     with namespace_in(api) as namespace:
         charts.helm("install", "etcd", charts.CHART, "-n", namespace, "--no-hooks", "--set", "tls.generate=true", kubeconfig=api.kubeconfig).check_returncode()
@@ -105,6 +108,37 @@ def test_the_templates_of_the_plugin_on_real_lists(pair):
 ], ids=lambda words: " ".join(words[:-2]))
 def test_get(pair, words):
     pair.agree("get", *words)
+
+
+def query(fragment):
+    """The only output format of the plugin that contains this text."""
+    (template,) = {template for template in TEMPLATES if fragment in template}
+    return f"jsonpath={template}"
+
+
+def forms(output):
+    """The lines, with each run of names and numbers replaced by `x`."""
+    return {re.sub(r"[\w.-]+[\w. -]*", "x", line) for line in output.splitlines()}
+
+
+@pytest.mark.parametrize("script, words, output", [
+    (KUBECTL, "namespaces", "name"), (KUBECTL, "pods", "name"), (KUBECTL, "pods,services", query("{.kind}|{.metadata.name}|{.spec.subdomain}")),
+    (KUBECTL, "statefulset missing --ignore-not-found", "jsonpath={.spec.replicas}"),
+    (KUBECTL, "statefulset etcd", query("{.spec.replicas} {.metadata.annotations")),
+    (KUBECTL, "statefulset etcd", query("{.metadata.namespace}/{.spec.serviceName}")),
+    *((KUBECTL, "statefulset etcd", f"jsonpath={{.{field}}}") for field in ("spec.replicas", "metadata.namespace", "spec.serviceName")),
+    *((script, "pods", query(fragment)) for script in (KUBECTL, with_three_pods())
+      for fragment in ('!="Succeeded")]}{.metadata.ownerReferences', "{.metadata.name}/{.metadata.deletionTimestamp}/{.status.conditions")),
+    (with_three_pods(), "pods", query("{.metadata.name}/{.status.phase}/{.status.conditions")),
+    (with_three_pods(), "statefulset etcd", query("{.spec.replicas} {.spec.template.spec.initContainers")),
+], ids=itertools.count())
+def test_the_fixed_answers_of_the_stub(pair, tmp_path, script, words, output):
+    arguments = "get", *words.split(), "-o", output
+    real = pair.real(*arguments)
+    real.check_returncode()
+    fixed = charts.output_of("sh", "-c", script, "kubectl", *arguments, env={"PATH": os.environ["PATH"], "HOME": str(tmp_path)})
+    assert bool(fixed) == bool(real.stdout)
+    assert forms(fixed) <= forms(real.stdout)
 
 
 def test_get_without_permission(pair, monkeypatch):

@@ -13,30 +13,9 @@ import time
 import pytest
 import yaml
 from bed.bed import ROOT
+from kubectl_stub import KUBECTL
 
 CHECKOUT = ROOT / "plugin/kubectl-usher"
-KUBECTL = r"""#!/bin/sh
-printf '%s\n' "kuberc=$KUBERC $*" >>"$HOME/calls"
-case " $* " in
-    *" ${HANG:-nothing} "*) touch "$HOME/hangs"; sleep 100 ;;
-    *' current-context '*) echo here ;;
-    *' get-contexts '*) printf 'east\nwest\n' ;;
-    *' get namespaces '*) printf 'namespace/prod\nnamespace/test\n' ;;
-    *' get statefulset missing '*) ;;
-    *' get statefulset '*'{.spec.replicas} {'*) echo '3 3 / usher' ;;
-    *' get statefulset '*'={.spec.replicas} '*) echo 3 ;;
-    *' get statefulset '*'={.metadata.namespace}/{.spec.serviceName} '*) echo prod/etcd ;;
-    *' get statefulset '*'={.metadata.namespace} '*) echo prod ;;
-    *' get statefulset '*'={.spec.serviceName} '*) echo etcd ;;
-    *' get pods,services '*) [ ! -e "$HOME/offline" ] && echo 'Pod|etcd-0|etcd|etcd-0|Running|127.0.0.7|||' ;;
-    *' get pods '*'Succeeded'*) echo etcd/etcd-0/ ;;
-    *' apply '*) cat >/dev/null ;;
-    *' get pods '*' name '*) printf 'pod/etcd-0\npod/etcd-1\npod/web-abc\n' ;;
-    *' get pods '*) printf '%s\n' "${PODS-etcd/etcd-0//True/ usher etcd }" ;;
-    *' etcd-usher version '*) echo 'etcd-usher 9.9.9' ;;
-    *' --output=json '*) echo "working$TEXT" >&2; sleep "${SLEEP:-0}"; printf '%s\n' "$ANSWER" ;;
-esac
-"""
 REPLACES = '{"ok":true,"member":"c1","member_state":"voter","plan":"c1"}'
 
 

@@ -4,14 +4,9 @@ import subprocess
 import time
 
 import pytest
-from test_plugin_cli import KUBECTL, REPLACES, User, shipped  # noqa: F401
+from kubectl_stub import with_three_pods
+from test_plugin_cli import REPLACES, User, shipped  # noqa: F401
 
-PODS = """
-*' get pods '*Succeeded*) printf 'etcd/etcd-%s/\\n' 0 1 2 ;;
-*' get pods '*status.phase*) printf 'etcd/etcd-%s/Running/True/ usher etcd \\n' 0 1 2 ;;
-*' get pods '*) printf 'etcd/etcd-%s//True/ usher etcd \\n' 0 1 2 ;;
-*' get statefulset etcd '*'{.spec.replicas} {'*) echo '3 usher etcd' ;;
-"""
 FAILED_NODES = """*' etcd-'[01]' -c '*) echo $$ >>"$HOME/blocked"; exec sleep 100 ;;"""
 
 
@@ -30,8 +25,8 @@ COMPLETES = "*' restore --output=json'*) " + answer("done", "restore-complete", 
 @pytest.fixture
 def user_with(tmp_path, shipped):  # noqa: F811
     def make(*cases):
-        user, start = User(tmp_path, shipped), 'case " $* " in\n'
-        (tmp_path / "kubectl").write_text(KUBECTL.replace(start, start + "\n".join(cases) + PODS))
+        user = User(tmp_path, shipped)
+        (tmp_path / "kubectl").write_text(with_three_pods(*cases))
         (tmp_path / "etcd.db").write_text("snapshot")
         return user
     return make
