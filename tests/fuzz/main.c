@@ -7,12 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "targets.h"
 
-enum { FILE_BYTES_MAX = 256 * 1024, SPARE_BYTES = 4096, ALARM_S = 60 };
+enum { FILE_BYTES_MAX = 256 * 1024, SPARE_BYTES = 4096, CPU_LIMIT_S = 60 };
 
 static unsigned passed, failed;
 static unsigned long mutations = 300;
@@ -127,11 +128,12 @@ static void feed(const struct fuzz_target *target, const char *bytes, size_t len
 
 static void feed_all(const struct fuzz_target *target, const char *original, size_t length)
 {
+    /* Ends an endless loop. Elapsed time would depend on the machine's load. */
+    const struct rlimit cpu = {CPU_LIMIT_S, CPU_LIMIT_S};
     char *bytes = malloc(FILE_BYTES_MAX + SPARE_BYTES);
 
-    if (bytes == NULL)
+    if (bytes == NULL || setrlimit(RLIMIT_CPU, &cpu) != 0)
         abort();
-    alarm(ALARM_S);
     feed(target, original, length);
     for (unsigned long i = 0; i < mutations; i++) {
         size_t mutated = length;
