@@ -18,6 +18,7 @@ LOGS = Path("build/logs")
 BUILD_LIMIT_S = 5400
 # The kernel divides the CPU among sessions first, so `nice` alone is not enough.
 LOW_PRIORITY = "echo 10 2>/dev/null >/proc/self/autogroup; renice -n 10 $$ >/dev/null; "
+LOW_PRIORITY_LIMIT_S = 4 * 3600  # such a suite gets little CPU until the scenarios on etcd have ended
 PROGRAMS = "make -j2 all test-programs"
 TOOLS = {
     Kind.CLUSTER: "make cluster-tools",
@@ -93,8 +94,8 @@ class Check:
     def run_suite(self, suite):
         ledger.forget(suite)
         began = time.monotonic()
-        priority = LOW_PRIORITY if suite.kind == Kind.COMPUTING else ""
-        status = self.execute(suite.name, priority + suite.command, suite.limit_s, **self.variables_of(suite))
+        priority, limit_s = (LOW_PRIORITY, LOW_PRIORITY_LIMIT_S) if suite.kind == Kind.COMPUTING else ("", suite.limit_s)
+        status = self.execute(suite.name, priority + suite.command, limit_s, **self.variables_of(suite))
         if status != 0 and self.is_interrupted:
             return
         text = log_of(suite.name).read_text(errors="replace")
@@ -115,10 +116,11 @@ class Check:
     def due(self, kind):
         return [suite for suite in self.suites if suite.kind == kind and suite.name not in self.reused]
 
-    def queue_of(self, kind):
-        """Builds the tools that the suites need. If that fails, the queue is empty, and the summary lists its suites as not run."""
-        is_ready = self.due(kind) and not self.is_interrupted and (kind not in TOOLS or self.build(f"{kind.name.lower()}-tools", TOOLS[kind]))
-        return iter(self.due(kind) if is_ready else [])
+    def queue_of(self, *kinds):
+        """Builds the tools that the suites need. If that fails for a kind, its suites are left out, and the summary lists them as not run."""
+        def is_ready(kind):
+            return self.due(kind) and not self.is_interrupted and (kind not in TOOLS or self.build(f"{kind.name.lower()}-tools", TOOLS[kind]))
+        return iter([suite for kind in filter(is_ready, kinds) for suite in self.due(kind)])
 
     def run_side_by_side(self, *queues):
         threads = [threading.Thread(target=self.work, args=(queue,)) for queue in queues]
@@ -128,14 +130,11 @@ class Check:
             thread.join()
 
     def run(self):
-        """The scenarios on etcd keep two cores busy. Those on pods mostly wait, so the suites that only compute run beside them."""
+        """Two suites run at a time. They wait a lot, and the suites that only compute use the CPU that they leave."""
         if len(self.reused) == len(self.suites) or not self.build("programs", PROGRAMS):
             return
-        for kind in (Kind.ALONE, Kind.CLUSTER):
-            queue = self.queue_of(kind)
-            self.run_side_by_side(queue, queue)
-        pods = self.queue_of(Kind.PODS)
-        self.run_side_by_side(pods, pods, self.queue_of(Kind.COMPUTING))
+        queue = self.queue_of(Kind.QUICK, Kind.CLUSTER, Kind.PODS)
+        self.run_side_by_side(queue, queue, self.queue_of(Kind.COMPUTING))
 
     def summarize(self, others):
         """Returns the exit status. `others` has the suites that were not asked for, under the target that runs them."""

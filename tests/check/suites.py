@@ -4,8 +4,8 @@ from typing import NamedTuple
 
 
 class Kind(enum.Enum):
-    """Decides what a suite runs beside, and which tools it needs."""
-    ALONE = "needs neither etcd nor Kubernetes, and is quick"
+    """Decides when a suite starts, its priority, and which tools it needs."""
+    QUICK = "needs neither etcd nor Kubernetes, and is quick"
     CLUSTER = "runs etcd processes"
     PODS = "runs Kubernetes"
     COMPUTING = "only computes, and has no deadlines that a low priority could make it miss"
@@ -16,7 +16,7 @@ class Suite(NamedTuple):
     kind: Kind
     inputs: tuple  # git pathspecs of the files that can change the result
     command: str  # for bash, in the root of the checkout
-    limit_s: int = 3600
+    limit_s: int = 3600  # not for Kind.COMPUTING
 
 
 def without(*paths):
@@ -62,9 +62,9 @@ CLUSTER = split("cluster", 6, Kind.CLUSTER, PROCESSES, "USHER_PART", f"{ON_ETCD}
 # Within a kind, suites start in this order. The long ones come first, so that no suite finishes alone.
 CHECK = {
     "programs": [
-        Suite("unit", Kind.ALONE, C_AND_PAGES, "make unit"),
-        Suite("wire", Kind.ALONE, C_ONLY, "make wire"),
-        Suite("launcher-test", Kind.ALONE, EVERYTHING, "tests/run-pytest tests/launcher"),
+        Suite("unit", Kind.QUICK, C_AND_PAGES, "make unit"),
+        Suite("wire", Kind.QUICK, C_ONLY, "make wire"),
+        Suite("launcher-test", Kind.QUICK, EVERYTHING, "tests/run-pytest tests/launcher"),
         Suite("model", Kind.COMPUTING, C_ONLY, "make model"),
         Suite("asan", Kind.COMPUTING, C_ONLY, "make -j2 asan"),
         Suite("tsan", Kind.COMPUTING, C_ONLY, "make -j2 tsan"),
@@ -94,5 +94,5 @@ EXTENDED = own_parts(
     Suite("kubernetes-versions", Kind.PODS, PODS, f"{ON_PODS} {OTHER_KUBERNETES}", limit_s=7200),
     Suite("valgrind", Kind.COMPUTING, C_ONLY, "make -j2 valgrind"),
     Suite("arm64", Kind.COMPUTING, EVERYTHING, "make arm64"),
-    Suite("mutants", Kind.COMPUTING, C_ONLY, "make mutants MUTANTS='HEAD 300'", limit_s=7200),
+    Suite("mutants", Kind.COMPUTING, C_ONLY, "make mutants MUTANTS='HEAD 300'"),
 )

@@ -17,7 +17,7 @@ def script(name, kind, *inputs):
     return Suite(name, kind, (name, *inputs), f"echo {name} $USHER_ROTATION >>build/ran; . ./{name}")
 CLUSTER = [script("first", Kind.CLUSTER, "source"), script("second", Kind.CLUSTER, "source")]
 CHECK = own_parts(*CLUSTER, script("lint", Kind.COMPUTING, "."))
-EXTENDED = own_parts(script("soak", Kind.ALONE))
+EXTENDED = own_parts(script("soak", Kind.QUICK))
 """
 PASSES = "echo 2 passed, 0 failed\n"
 
