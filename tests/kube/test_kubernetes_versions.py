@@ -1,6 +1,7 @@
 """The chart on the oldest and the newest Kubernetes release that the README names. USHER_KUBERNETES selects another one for the life cycle."""
 import json
 import os
+import time
 
 import pytest
 from lab import Lab
@@ -8,6 +9,7 @@ from release import Release, assert_writes_continue, call, client, encode, read_
 from restores import Shell, cluster_id, workload
 
 OLDEST, NEWEST = "1.27.16", "1.37.3"
+WITH_RESTART_DEFECT = "1.35.3"
 VERSIONS = [os.environ["USHER_KUBERNETES"]] if os.environ.get("USHER_KUBERNETES") else [OLDEST, NEWEST]
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
@@ -87,3 +89,25 @@ def test_a_rollout_during_an_outage_replaces_all_pods_and_loses_no_write(release
     assert_writes_continue(writer)
     release.check(3, writer)
     assert release.ids() == members
+
+
+@pytest.mark.parametrize("release", [WITH_RESTART_DEFECT], indirect=True)
+def test_the_workarounds_for_a_kubelet_that_does_not_restart_etcd(release):
+    """docs/limitations.md: the defect needs a native sidecar with a startup probe, and a pod that is older than the kubelet."""
+    lab = release.lab
+    lab.kubectl("create", "namespace", "probed")
+    probed = Release(lab, "probed", plain=True).install(1)
+    release.install(1, usher__installBy="hook")
+    lab.restart_kubelet(1)
+
+    began = time.monotonic()
+    for each in (probed, release):
+        each.signal("etcd-0", "etcd", "SIGKILL")
+    lab.wait(lambda: release.restarts("etcd-0", "etcd") == 1, "the restart of etcd beside a sidecar without a startup probe")
+    release.check(1)
+    probed.stays(lambda: probed.restarts("etcd-0", "etcd") == 0 and not probed.serving(), "the other etcd is down", 30 + 3 * (time.monotonic() - began))
+
+    probed.delete_pod("etcd-0")
+    probed.signal("etcd-0", "etcd", "SIGKILL")
+    lab.wait(lambda: probed.restarts("etcd-0", "etcd") == 1, "the restart of etcd in a new pod")
+    probed.check(1)
