@@ -9,6 +9,7 @@ enum request_type {
     REQUEST_LIST,
     REQUEST_LOCAL_LIST,
     REQUEST_OTHER_SCHEME,
+    REQUEST_TLS12,
     REQUEST_TYPES
 };
 
@@ -25,6 +26,7 @@ struct probe {
     bool has_status_reply;         /* including an error reply */
     bool is_removed;               /* its own member list lacks it */
     enum reason access;            /* why a request was denied, even if others succeeded */
+    struct http_tls tls12;         /* borrowed by REQUEST_TLS12 */
 };
 
 /* Identifies the probe and the request type of a reply. */
@@ -51,3 +53,8 @@ void poll_settle(struct probe *probe, enum endpoint_state state, const char *pro
 void poll_record_status(struct endpoint_view *endpoint, const struct etcd_status *status);
 /* Handles each reply of the batch, and requests the member list after a successful range request. */
 void poll_on_reply(void *self, struct http_batch *batch, void *tag_pointer, const struct http_reply *reply);
+
+/* Starts the requests that may explain a connection without a response. They can set the probe's `access`, and then
+ * change the endpoint's state to ENDPOINT_REFUSES, although it is settled. */
+void poll_diagnose(struct http_batch *batch, struct probe *probe);
+void poll_on_diagnosis_reply(struct http_batch *batch, const struct tag *tag, const struct http_reply *reply);

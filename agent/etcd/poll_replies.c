@@ -105,39 +105,6 @@ void poll_send(struct poll_state *poll, struct http_batch *batch, struct probe *
     etcd_batch_add(poll->client, batch, probe->endpoint->address, &requests[request_type], tag);
 }
 
-/* Swaps http and https, without credentials: a connection closed without a response may be a scheme mismatch. */
-static void try_other_scheme(struct http_batch *batch, struct probe *probe)
-{
-    struct poll_state *poll = probe->poll;
-    struct tag *tag = &poll->tags[probe - poll->probes][REQUEST_OTHER_SCHEME];
-    const char *address = probe->endpoint->address;
-    struct url_parts parts = url_split(address);
-    char other[URL_BYTES];
-
-    if (parts.scheme.length == 0)
-        return;
-    snprintf(other, sizeof other, "%s%.*s", url_is_https(address) ? "http" : "https", URL_BYTES - 6,
-             address + parts.scheme.length);
-    *tag = (struct tag){probe, REQUEST_OTHER_SCHEME};
-    etcd_batch_add(poll->client, batch, other, &(struct etcd_request){.path = "/version", .is_anonymous = true}, tag);
-}
-
-/* A certificate that either side rejects proves TLS, as a response does. Over plain HTTP only a 200 counts, because
- * many TLS ports return a plain-text error. */
-static void on_other_scheme_reply(struct probe *probe, const struct http_reply *reply)
-{
-    bool has_answered = reply->outcome == HTTP_ANSWERED;
-
-    if (probe->access != REASON_UNKNOWN)
-        return;
-    if (url_is_https(probe->endpoint->address))
-        probe->access = has_answered && reply->status == 200 ? REASON_ACCESS_WITHOUT_TLS : REASON_UNKNOWN;
-    else if (has_answered || reply->rejection == HTTP_SERVER_UNTRUSTED || reply->rejection == HTTP_CLIENT_REJECTED)
-        probe->access = REASON_ACCESS_WANTS_TLS;
-    if (probe->access != REASON_UNKNOWN)
-        probe->endpoint->state = ENDPOINT_REFUSES;
-}
-
 void poll_settle(struct probe *probe, enum endpoint_state state, const char *problem)
 {
     struct endpoint_view *endpoint = probe->endpoint;
@@ -360,7 +327,7 @@ static void on_no_response(struct probe *probe, enum request_type request_type, 
         poll_settle(probe, probe->was_accepted ? ENDPOINT_REFUSES : ENDPOINT_UNREACHABLE, reply->problem);
     if (probe->was_accepted && probe->access == REASON_UNKNOWN && !was_not_waited_for(probe, reply) &&
         deadline_left_ms(probe->poll->deadline) > 0)
-        try_other_scheme(batch, probe);
+        poll_diagnose(batch, probe);
 }
 
 static void dispatch_reply(struct http_batch *batch, const struct tag *tag, const struct http_reply *reply)
@@ -368,8 +335,8 @@ static void dispatch_reply(struct http_batch *batch, const struct tag *tag, cons
     struct probe *probe = tag->probe;
     struct etcd_header header = {{0}, {0}};
 
-    if (tag->request_type == REQUEST_OTHER_SCHEME) {
-        on_other_scheme_reply(probe, reply);
+    if (tag->request_type == REQUEST_OTHER_SCHEME || tag->request_type == REQUEST_TLS12) {
+        poll_on_diagnosis_reply(batch, tag, reply);
         return;
     }
     probe->has_status_reply |= tag->request_type == REQUEST_STATUS ||
@@ -394,6 +361,7 @@ static void dispatch_reply(struct http_batch *batch, const struct tag *tag, cons
     case REQUEST_LIST: on_list_reply(probe, batch, reply); break;
     case REQUEST_LOCAL_LIST: on_local_list_reply(probe, batch, reply); break;
     case REQUEST_OTHER_SCHEME:
+    case REQUEST_TLS12:
     case REQUEST_TYPES: break;
     }
 }

@@ -1,14 +1,19 @@
 """etcd behind TLS with client certificates, and with its own users: the same lives, and no way in that leads to a second cluster."""
 import datetime
 import json
+import select
+import socket
+import socketserver
+import struct
 import subprocess
+import threading
 import time
 
 import pytest
 from bed import Writer, call
 from bed import client as plain
 from bed.bed import USHER
-from bed.process import wait_until
+from bed.process import unless_refused, wait_until
 from bed.waits import assert_eventually, leader_of
 
 
@@ -113,6 +118,37 @@ def test_a_refused_certificate_is_no_empty_place(bed):
         once = bed.pod("etcd-9", name, **{"endpoints": home.secure, "set-record": None, "bootstrap": "once:etcd-9", **flags})
         assert_waits(bed, once, word)
     assert len(bed.members(home)) == 1
+    bed.check([home])
+
+
+class AlertDroppingRelay(socketserver.BaseRequestHandler):
+    """Relays to etcd, but resets the connection instead of passing on an alert of TLS 1.3, as happens if etcd closes it first."""
+
+    ENCRYPTED_ALERT = bytes.fromhex("1703030013")  # the header of a record of 19 bytes
+
+    def handle(self):
+        with socket.create_connection((self.server.server_address[0], 2379), 30) as etcd:
+            while readable := select.select([self.request, etcd], [], [], 30)[0]:
+                data = unless_refused(lambda: readable[0].recv(65536))
+                if not data or (readable[0] is etcd and self.ENCRYPTED_ALERT in data):
+                    break
+                unless_refused(lambda: (self.request if readable[0] is etcd else etcd).sendall(data))
+        self.request.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        self.request.close()
+
+
+def test_a_rejected_certificate_is_named_although_the_alert_is_lost(bed):
+    authority, stranger = Authority(bed.folder, "ours"), Authority(bed.folder, "theirs")
+    [home] = tls_set(bed, authority, 1, authority.client())
+    home.start_and_wait()
+    with socketserver.ThreadingTCPServer((home.ip, 0), AlertDroppingRelay) as relay:
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        try:
+            for scheme, word in (("https", "we-are-not-trusted"), ("http", "wants-tls")):
+                endpoint = f"{scheme}://{home.ip}:{relay.server_address[1]}"
+                assert_waits(bed, bed.pod("etcd-9", scheme, endpoints=endpoint, cacert=authority.ca, **stranger.client()), word)
+        finally:
+            relay.shutdown()
     bed.check([home])
 
 
