@@ -5,7 +5,7 @@ import json
 import threading
 import time
 
-from .process import IS_SAMPLE
+from .process import IS_CROWDED
 
 HEADERS = {}  # added to each request: a token, where etcd's auth is on
 HEADERS_OF = {}  # the same for one address alone, instead: members of 3.4 and later ones take no token of each other
@@ -13,8 +13,8 @@ ROOT_PASSWORD = []  # at most one: with it, a request that lacks a valid token l
 TLS = []  # at most one ssl.SSLContext: members that speak TLS are asked with it
 # A request without a token and without an Accept header runs as the common name of etcd's own certificate, which is no user.
 NO_SUCH_USER = "user name not found"
-# Between two writes. At the full rate one client and its cluster take half a processor: too much where many run side by side against the clock.
-PAUSE_S = 0.04 if IS_SAMPLE else 0.005
+# Between two writes. At the full rate one client and its cluster take half a processor: too much where many run side by side.
+PAUSE_S = 0.04 if IS_CROWDED else 0.005
 
 
 def call(address, path, body=None, timeout=5.0):

@@ -6,6 +6,7 @@ import time
 
 DIE_WITH_PARENT = ["setpriv", "--pdeathsig", "KILL"]  # a preexec_fn would copy all of Python's pages for each process
 IS_SAMPLE = os.environ.get("USHER_SAMPLE") == "1"  # a run against the clock, as `make test` and CI are
+IS_CROWDED = IS_SAMPLE or os.environ.get("USHER_STRICT") == "1"  # many tests share the processors, as in `make check` too
 # For Go programs of which dozens share the processors: their threads would wake each other for nothing, and memory is cheaper than collecting it.
 THRIFTY_GO = {"GOMAXPROCS": "1", "GOGC": "400"}
 
