@@ -1,4 +1,7 @@
-"""Remembers which suites have passed, in one file for each under build/check. Delete a file to run its suite again."""
+"""Remembers which suites have passed, in one file for each under build/check.
+
+NAME.tests there has the single tests of a pytest suite that have passed (tests/tools/pytest_resume.py). Delete both files to run a suite again.
+"""
 import functools
 import hashlib
 import json
@@ -6,7 +9,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from suites import Kind
+from suites import TEST_FILES, Kind, without
 
 FOLDER = Path("build/check")
 # Variables that change what is built, or what a suite does.
@@ -29,6 +32,15 @@ def fingerprint(suite):
     files = [(path, state.st_mode & 0o100, digest_of(path, state.st_mtime_ns)) for path, state in states.items()]
     variables = sorted(item for item in os.environ.items() if item[0].startswith(VARIABLES) and item[0] != "USHER_ROTATION")
     return hashlib.sha256(json.dumps([suite.command, variables, files]).encode()).hexdigest()
+
+
+def shared_fingerprint(suite):
+    """Of the inputs that all tests of the suite depend on."""
+    return fingerprint(suite._replace(inputs=suite.inputs + without(*TEST_FILES)))
+
+
+def passed_tests(suite):
+    return FOLDER / f"{suite.name}.tests"
 
 
 def read(name):
@@ -56,14 +68,15 @@ def earlier_pass(suite, inputs, rotation):
 
 
 def choose_rotation(cluster_suites):
-    """Moves on only when all cluster suites have passed and must run again, so that a scenario that failed meets the same etcd version after the fix."""
+    """Moves on only when all cluster suites have passed and must run whole again, so that a scenario that failed meets the same etcd version after the fix."""
     if "USHER_ROTATION" in os.environ:
         return int(os.environ["USHER_ROTATION"])
     rotation = read("rotation")
     if rotation is None:
         rotation = int(git("rev-list", "--count", "HEAD"))  # so that clean clones do not all start with the same versions
     records = [read(suite.name) for suite in cluster_suites]
-    if all(record and record["rotation"] == rotation and record["inputs"] != fingerprint(suite) for suite, record in zip(cluster_suites, records)):
+    if all(record and record["rotation"] == rotation and record.get("shared") != shared_fingerprint(suite)
+           for suite, record in zip(cluster_suites, records)):
         rotation += 1
     write("rotation", rotation)
     return rotation

@@ -18,7 +18,7 @@ LOGS = Path("build/logs")
 BUILD_LIMIT_S = 5400
 # The kernel divides the CPU among sessions first, so `nice` alone is not enough.
 LOW_PRIORITY = "echo 10 2>/dev/null >/proc/self/autogroup; renice -n 10 $$ >/dev/null; "
-LOW_PRIORITY_LIMIT_S = 4 * 3600  # such a suite gets little CPU until the scenarios on etcd have ended
+LOW_PRIORITY_LIMIT_S = 4 * 3600  # such a suite gets little CPU beside the scenarios on etcd
 PROGRAMS = "make -j2 all test-programs"
 TOOLS = {
     Kind.CLUSTER: "make cluster-tools",
@@ -44,7 +44,8 @@ def show_failure(name, status):
 
 
 def describe(name, record):
-    return f"{name:<20} {record['passed']:5} passed, {record['failed']} failed  ({record['seconds']} s)"
+    reused = f", without {record['reused']} tests that had passed" if record.get("reused") else ""
+    return f"{name:<20} {record['passed']:5} passed, {record['failed']} failed  ({record['seconds']} s{reused})"
 
 
 class Check:
@@ -56,6 +57,7 @@ class Check:
         self.rotation = ledger.choose_rotation(CLUSTER)
         # Before the build, so that a source file that changes later cannot be recorded as tested.
         self.inputs = {suite.name: ledger.fingerprint(suite) for suite in suites}
+        self.shared = {suite.name: ledger.shared_fingerprint(suite) for suite in suites}
         self.reused = {suite.name: record for suite in suites if (record := ledger.earlier_pass(suite, self.inputs[suite.name], self.rotation))}
         self.ran = {}
         self.processes, self.is_interrupted = [], False
@@ -84,7 +86,7 @@ class Check:
         return status == 0
 
     def variables_of(self, suite):
-        variables = {"USHER_STRICT": "1"}
+        variables = {"USHER_STRICT": "1", "USHER_PASSED": str(ledger.passed_tests(suite)), "USHER_INPUTS": self.shared[suite.name]}
         if suite.kind == Kind.CLUSTER:
             variables["USHER_ROTATION"] = str(self.rotation)
         if suite.kind == Kind.PODS:
@@ -96,15 +98,19 @@ class Check:
         began = time.monotonic()
         priority, limit_s = (LOW_PRIORITY, LOW_PRIORITY_LIMIT_S) if suite.kind == Kind.COMPUTING else ("", suite.limit_s)
         status = self.execute(suite.name, priority + suite.command, limit_s, **self.variables_of(suite))
+        is_unchanged = ledger.fingerprint(suite) == self.inputs[suite.name]
+        if not is_unchanged:
+            ledger.passed_tests(suite).unlink(missing_ok=True)
         if status != 0 and self.is_interrupted:
             return
         text = log_of(suite.name).read_text(errors="replace")
         record = {"passed": last_count(text, "passed"), "failed": last_count(text, "failed"), "seconds": round(time.monotonic() - began),
-                  "commit": self.commit, "rotation": self.rotation, "inputs": self.inputs[suite.name]}
+                  "reused": last_count(text, "reused"), "commit": self.commit, "rotation": self.rotation,
+                  "inputs": self.inputs[suite.name], "shared": self.shared[suite.name]}
         if status != 0 or record["failed"] or not record["passed"]:
             record["failed"] = max(record["failed"], 1)
             show_failure(suite.name, status)
-        elif ledger.fingerprint(suite) == record["inputs"]:
+        elif is_unchanged:
             ledger.write(suite.name, record)
         self.ran[suite.name] = record
         print(describe(suite.name, record), flush=True)
@@ -130,10 +136,10 @@ class Check:
             thread.join()
 
     def run(self):
-        """Two suites run at a time. They wait a lot, and the suites that only compute use the CPU that they leave."""
+        """Two suites run at a time. Those on pods mostly wait, so they come first, and leave the CPU to the suites that only compute."""
         if len(self.reused) == len(self.suites) or not self.build("programs", PROGRAMS):
             return
-        queue = self.queue_of(Kind.QUICK, Kind.CLUSTER, Kind.PODS)
+        queue = self.queue_of(Kind.QUICK, Kind.PODS, Kind.CLUSTER)
         self.run_side_by_side(queue, queue, self.queue_of(Kind.COMPUTING))
 
     def summarize(self, others):

@@ -27,6 +27,8 @@ def without(*paths):
 PAGES = ("*.md", "docs")
 C_TESTS = ("tests/unit", "tests/wire", "tests/model", "tests/sim", "tests/stubs", "tests/fuzz/*.[ch]", "tests/mutants")
 PYTHON_TESTS = ("tests/cluster/test_*", "tests/kube/test_*", "tests/charts", "tests/packages", "tests/launcher", "tests/fault")
+# A change to one of these repeats only its own tests, and those of the files that name it.
+TEST_FILES = ("tests/*/test_*.py",)
 # These change the result of no test of the product. A suite's command is compared by itself.
 UNRELATED = (".ci", ".github", ".devcontainer", "tests/bench", "tests/release", "tests/demo", "tests/lint/unchecked-python", "tests/check")
 EVERYTHING = (".",)
@@ -39,6 +41,7 @@ PROCESSES = PROCESSES_AND_PAGES + without(*PAGES)
 # The tests on pods run the commands of the guides. These pages are not guides.
 NOT_GUIDES = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md", "docs/architecture.md", "docs/design.md", "docs/limitations.md",
               "docs/performance.md", "docs/releasing.md")
+CHARTS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint")
 PODS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "tests/cluster/test_*",
                "tests/charts/test_*")
 
@@ -75,14 +78,14 @@ CHECK = {
         Suite("fuzz", Kind.COMPUTING, C_ONLY, "make -j2 fuzz FUZZ=3000"),
     ],
     **own_parts(*CLUSTER),
-    **own_parts(Suite("guides", Kind.CLUSTER, PROCESSES_AND_PAGES, f"{ON_ETCD} -m 'guide and not extended' tests/cluster")),
+    **own_parts(Suite("guides", Kind.CLUSTER, PROCESSES_AND_PAGES + without(*NOT_GUIDES), f"{ON_ETCD} -m 'guide and not extended' tests/cluster")),
     "fault": [
         Suite("fault", Kind.CLUSTER, PROCESSES, f"USHER_FAULT_ALL=1 {ON_ETCD} -m 'not extended' tests/fault"),
         Suite("packages", Kind.CLUSTER, EVERYTHING, f"{ON_ETCD} -m 'not extended' tests/packages"),
     ],
     **own_parts(
         Suite("scenario", Kind.PODS, PODS, f"{ON_PODS} {LONG_SCENARIO}"),
-        Suite("charts", Kind.PODS, EVERYTHING, "make test-charts"),
+        Suite("charts", Kind.PODS, CHARTS, "make test-charts"),
         *split("kube", 8, Kind.PODS, PODS, "USHER_KUBE_PART", f"{ON_PODS} -m 'not extended' {POD_TESTS}")),
 }
 

@@ -86,6 +86,39 @@ def test_a_change_repeats_the_suites_that_depend_on_it(checkout, name, repeated)
     assert checkout.run() == 0 and sorted(checkout.ran) == repeated
 
 
+def test_a_fix_repeats_only_the_tests_that_it_can_affect(checkout):
+    def executed():
+        path = checkout.folder / "build/executed"
+        names = sorted(path.read_text().split()) if path.exists() else []
+        path.unlink(missing_ok=True)
+        return names
+
+    def write_test(name, text="", body="pass"):
+        checkout.write(f"tests/suite/test_{name}.py", f"{text}\ndef test():\n    print('{name}', file=open('build/executed', 'a'))\n    {body}\n")
+    (checkout.folder / "tests/suite").mkdir()
+    shutil.copy(ROOT / "tests/run-pytest", checkout.folder / "tests")
+    (checkout.folder / "tests/tools").symlink_to(ROOT / "tests/tools")
+    checkout.write(".gitignore", "build\n__pycache__\n")
+    checkout.write("lint", "tests/run-pytest -n 2 tests/suite")
+    write_test("alone")
+    write_test("base")
+    write_test("importer", "import test_base")
+    write_test("failing", body="assert False")
+    write_test("teardown", "import pytest\n@pytest.fixture(autouse=True)\ndef fixture():\n    yield\n    assert False")
+    assert checkout.run() == 1 and len(executed()) == 5
+    assert checkout.run() == 1 and executed() == ["failing", "teardown"]
+
+    for name in ("failing", "teardown", "base"):
+        write_test(name, "# changed")
+    assert checkout.run() == 0 and executed() == ["base", "failing", "importer", "teardown"]
+    assert checkout.lines[-1] == "9 passed, 0 failed" and any("without 1 tests that had passed" in line for line in checkout.lines)
+
+    (checkout.folder / "tests/suite/test_failing.py").unlink()
+    assert checkout.run() == 0 and not executed() and checkout.lines[-1] == "8 passed, 0 failed"
+    checkout.write("source", "2")
+    assert checkout.run() == 0 and len(executed()) == 4
+
+
 def test_a_pass_with_other_settings_is_not_reused(checkout):
     checkout.run(USHER_PLAIN="1")
     assert checkout.run() == 0 and not checkout.listed("reused")

@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from pytest_resume import is_reused
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
 from bed.process import WaitExpired  # noqa: E402
@@ -37,7 +38,7 @@ def pytest_runtest_makereport(item, call):
     finally:
         gc.enable()
     report.is_expired_wait = call.excinfo is not None and is_expired_wait(call.excinfo.value)
-    if IS_STRICT and report.skipped and not hasattr(report, "wasxfail"):
+    if IS_STRICT and report.skipped and not hasattr(report, "wasxfail") and not is_reused(report):
         fail_if_avoidable(report)
 
 
