@@ -72,7 +72,7 @@ bool http_batch_begin(struct http_client *client, struct deadline deadline, http
 }
 
 /* libcurl before 8.20 may reuse a connection made with an older key (CVE-2026-8932), so changed files require a new
- * pool. Call only between batches. */
+ * pool. Call only while no transfer is open. */
 static void renew_pool_if_rotated(struct http_client *client)
 {
     CURLM *old = client->multi;
@@ -274,25 +274,26 @@ static void collect(struct http_client *client)
 /* Runs until all requests complete or the time is up. Returns true if it was interrupted instead. */
 static bool run_until(struct http_batch *batch, bool can_be_interrupted, struct deadline until)
 {
-    CURLM *multi = batch->client->multi;
-    struct curl_waitfd wake = {.fd = batch->client->wake_fd, .events = CURL_WAIT_POLLIN};
+    struct http_client *client = batch->client; /* a callback can replace its pool */
+    struct curl_waitfd wake = {.fd = client->wake_fd, .events = CURL_WAIT_POLLIN};
     int running = 0, ready = 0;
 
     while (batch->open > 0) {
         int64_t left_ms;
-        if (curl_multi_perform(multi, &running) != CURLM_OK)
+        if (curl_multi_perform(client->multi, &running) != CURLM_OK)
             break;
-        collect(batch->client);
+        collect(client);
         left_ms = deadline_left_ms(deadline_earlier(batch->deadline, until));
         if (batch->open == 0 || left_ms == 0)
             break;
         wake.revents = 0;
-        if (curl_multi_poll(multi, &wake, can_be_interrupted && batch->client->wake_fd >= 0 ? 1 : 0, (int)left_ms,
+        if (curl_multi_poll(client->multi, &wake, can_be_interrupted && client->wake_fd >= 0 ? 1 : 0, (int)left_ms,
                             &ready) != CURLM_OK)
             break;
         if (wake.revents != 0) {
-            if (curl_multi_perform(multi, &running) == CURLM_OK) /* keep responses that arrived at the same time */
-                collect(batch->client);
+            /* Keep the responses that arrived at the same time. */
+            if (curl_multi_perform(client->multi, &running) == CURLM_OK)
+                collect(client);
             return batch->open > 0;
         }
     }

@@ -115,10 +115,54 @@ static void a_half_rotated_key_pair_does_not_fail_requests(void **state)
     fake_tls_stop(&server);
 }
 
+struct rotation {
+    struct http_request request;
+    struct result first, second;
+};
+
+static void rotate_and_send_again(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
+{
+    struct rotation *rotation = self;
+
+    take(NULL, batch, tag, reply);
+    if (tag != &rotation->first)
+        return;
+    fake_tls_write_client(rotation->request.tls->cert_file, rotation->request.tls->key_file);
+    rotation->request.tag = &rotation->second;
+    http_batch_add(batch, &rotation->request);
+}
+
+/* The second request replaces the connection pool while its batch is running. */
+static void a_rotation_between_two_requests_of_a_batch_fails_neither(void **state)
+{
+    const char *folder = *state;
+    const struct http_tls tls = {.ca_file = scratch_path("%s/ca.crt", folder),
+                                 .cert_file = scratch_path("%s/client.crt", folder),
+                                 .key_file = scratch_path("%s/client.key", folder)};
+    struct http_client *client = new_client(-1);
+    struct rotation rotation = {0};
+    struct http_batch *batch = begin_batch(client, rotate_and_send_again, &rotation, LONG_MS);
+    struct fake_tls server;
+    char url[80];
+
+    fake_tls_start(&server, tls.ca_file, "127.0.0.1", &yes, 1);
+    fake_tls_write_client(tls.cert_file, tls.key_file);
+    snprintf(url, sizeof url, "https://127.0.0.1:%u", fake_tls_port(&server));
+    rotation.request = (struct http_request){.url = url, .tls = &tls, .max_body_bytes = 64, .tag = &rotation.first};
+    http_batch_add(batch, &rotation.request);
+    assert_true(http_batch_run(batch, false));
+    assert_int_equal(rotation.first.answer.outcome, HTTP_ANSWERED);
+    assert_int_equal(rotation.second.answer.outcome, HTTP_ANSWERED);
+    http_client_free(client);
+    fake_tls_stop(&server);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_half_rotated_key_pair_does_not_fail_requests, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_rotation_between_two_requests_of_a_batch_fails_neither, scratch_make,
+                                        scratch_remove),
         cmocka_unit_test_setup_teardown(the_previous_ca_is_tried_too, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
