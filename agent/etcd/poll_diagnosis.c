@@ -1,5 +1,6 @@
 /* Finds out why an endpoint closed the connection without a response. These requests carry no auth token. */
 #include <stdio.h>
+#include <string.h>
 
 #include "client_parts.h"
 #include "poll_parts.h"
@@ -34,14 +35,26 @@ static void try_tls12(struct http_batch *batch, struct probe *probe)
     ask_version(batch, probe, REQUEST_TLS12, "https", &probe->tls12);
 }
 
+/* With TLS 1.2, recent releases of Go report a missing client certificate as a general handshake failure. */
+static bool needs_certificate(const struct tag *tag, const struct http_reply *reply)
+{
+    const char *certificate = tag->probe->tls12.cert_file;
+
+    return tag->request_type == REQUEST_TLS12 && (certificate == NULL || certificate[0] == '\0') &&
+           strstr(reply->problem, "alert handshake failure") != NULL;
+}
+
 /* A certificate that either side rejects proves TLS, as a response does. Over plain HTTP only a 200 counts, because
  * many TLS ports return a plain-text error. */
 static enum reason access_of_diagnosis(const struct tag *tag, const struct http_reply *reply)
 {
-    bool is_rejected = reply->rejection == HTTP_SERVER_UNTRUSTED || reply->rejection == HTTP_CLIENT_REJECTED;
+    bool is_rejected = reply->rejection == HTTP_SERVER_UNTRUSTED || reply->rejection == HTTP_CLIENT_REJECTED ||
+                       needs_certificate(tag, reply);
 
     if (!url_is_https(tag->probe->endpoint->address))
         return reply->outcome == HTTP_ANSWERED || is_rejected ? REASON_ACCESS_WANTS_TLS : REASON_UNKNOWN;
+    if (needs_certificate(tag, reply))
+        return REASON_ACCESS_OUR_CERTIFICATE;
     if (tag->request_type == REQUEST_OTHER_SCHEME)
         return http_reply_is_ok(reply) ? REASON_ACCESS_WITHOUT_TLS : REASON_UNKNOWN;
     return reply->rejection == HTTP_CLIENT_REJECTED ? access_of_reply(reply) : REASON_UNKNOWN;

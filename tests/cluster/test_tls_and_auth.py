@@ -137,8 +137,10 @@ class AlertDroppingRelay(socketserver.BaseRequestHandler):
         self.request.close()
 
 
-def test_a_rejected_certificate_is_named_although_the_alert_is_lost(bed):
-    authority, stranger = Authority(bed.folder, "ours"), Authority(bed.folder, "theirs")
+@pytest.mark.parametrize("has_certificate", [True, False])
+def test_a_rejected_certificate_is_named_although_the_alert_is_lost(bed, has_certificate):
+    authority = Authority(bed.folder, "ours")
+    credentials = Authority(bed.folder, "theirs").client() if has_certificate else {}
     [home] = tls_set(bed, authority, 1, authority.client())
     home.start_and_wait()
     with socketserver.ThreadingTCPServer((home.ip, 0), AlertDroppingRelay) as relay:
@@ -146,7 +148,7 @@ def test_a_rejected_certificate_is_named_although_the_alert_is_lost(bed):
         try:
             for scheme, word in (("https", "we-are-not-trusted"), ("http", "wants-tls")):
                 endpoint = f"{scheme}://{home.ip}:{relay.server_address[1]}"
-                assert_waits(bed, bed.pod("etcd-9", scheme, endpoints=endpoint, cacert=authority.ca, **stranger.client()), word)
+                assert_waits(bed, bed.pod("etcd-9", scheme, endpoints=endpoint, cacert=authority.ca, **credentials), word)
         finally:
             relay.shutdown()
     bed.check([home])
