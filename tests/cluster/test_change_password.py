@@ -2,6 +2,7 @@
 import contextlib
 import subprocess
 import threading
+import time
 
 import pytest
 from bed import client
@@ -13,6 +14,7 @@ from test_jwt import jwt_flag, log_out, production_pods, restart_in_turn, token_
 from test_restore_password import OPTION, accepts, check
 
 NEW = "the nëw one"
+UNREADY_AFTER_S = 4  # the chart's readiness probe must fail three times, 2 s apart
 
 
 def write_passwords(bed, password, previous=None):
@@ -39,11 +41,17 @@ def log_in_with(password):
 
 @contextlib.contextmanager
 def all_stay_ready(pods):
-    failures, stopped = [], threading.Event()
+    """As Kubernetes judges it. On a busy machine, a rejected token and two logins can outlast the 2.5 s for which a read counts."""
+    failures, failing_since, stopped = [], {}, threading.Event()
 
     def probe():
         while not stopped.wait(0.1):
-            failures.extend(answer for answer in (pod.probe("/readyz?verbose") for pod in pods) if answer[0] != 200)
+            for pod in pods:
+                status, text = pod.probe("/readyz?verbose")
+                if status == 200:
+                    failing_since.pop(pod.name, None)
+                elif time.monotonic() - failing_since.setdefault(pod.name, time.monotonic()) >= UNREADY_AFTER_S:
+                    failures.append((pod.name, text))
     thread = threading.Thread(target=probe)
     thread.start()
     try:
@@ -60,7 +68,7 @@ def test_probes_and_backups_go_on(bed, s3, tokens):  # noqa: F811
     pods = secure_pods(bed, s3, 3)
     for pod in pods:
         pod.etcd_flags += [jwt_flag(bed)] if tokens == "jwt" else []
-        pod.etcd_flags.append("--bcrypt-cost=4")  # at the default cost, two logins on a busy machine outlast the 2.5 s for which a read counts
+        pod.etcd_flags.append("--bcrypt-cost=4")  # at the default cost, a login takes a second on a busy machine
     start(bed, pods)
     write_passwords(bed, NEW, PASSWORD)
     restart_in_turn(pods)
