@@ -41,7 +41,7 @@ PROCESSES = PROCESSES_AND_PAGES + without(*PAGES)
 # The tests on pods run the commands of the guides. These pages are not guides.
 NOT_GUIDES = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md", "docs/architecture.md", "docs/design.md", "docs/limitations.md",
               "docs/performance.md", "docs/releasing.md")
-CHARTS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint")
+CHARTS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/cluster/test_*", "tests/kube/test_*")
 PODS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "tests/cluster/test_*",
                "tests/charts/test_*")
 
