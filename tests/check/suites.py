@@ -73,9 +73,9 @@ CHECK = {
         Suite("tsan", Kind.COMPUTING, C_ONLY, "make -j2 tsan"),
     ],
     "analysis": [
-        Suite("lint", Kind.COMPUTING, EVERYTHING, "make lint"),
         Suite("sim", Kind.COMPUTING, C_ONLY, "make sim SIM='1 1000'"),
         Suite("fuzz", Kind.COMPUTING, C_ONLY, "make -j2 fuzz FUZZ=3000"),
+        Suite("lint", Kind.COMPUTING, EVERYTHING, "make lint"),  # last, because it can use both cores when the other suites have ended
     ],
     **own_parts(*CLUSTER),
     **own_parts(Suite("guides", Kind.CLUSTER, PROCESSES_AND_PAGES + without(*NOT_GUIDES), f"{ON_ETCD} -m 'guide and not extended' tests/cluster")),
