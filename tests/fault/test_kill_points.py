@@ -2,13 +2,16 @@
 next init finish: one cluster, one entry of ours, a whole plan, and never a second founding."""
 import os
 import shutil
+import zlib
 
+import pytest
 from bed import call
 from bed.bed import USHER, unless_refused
 from bed.process import wait_until
 from kill_points import chosen, kill_at, trace, window
 
 PLAN_KEYS = {"state", "reason", "initial-cluster", "initial-cluster-state", "initial-cluster-token", "name", "data-dir"}
+JOIN_SHARES = 4  # a join mostly waits, and all its kill points would take one worker half an hour
 
 
 def command(pod, *extra):
@@ -60,11 +63,19 @@ def sweep(points, survive, record_property, what):
     assert killed >= len(points) * 3 // 4, "too few runs came to the call that they were to die at"
 
 
+def share_of(points, share):
+    """By the call's name and count, because each share has a trace of its own. The shares of a sample add up to its size."""
+    own = [point for point in points if zlib.crc32(str(point).encode()) % JOIN_SHARES == share]
+    sample = chosen(own)
+    return own if sample == own else sample[::JOIN_SHARES]
+
+
 def entries_of(bed, founder, pod):
     return [member for member in bed.members(founder) if pod.peer in member["peerURLs"]]
 
 
-def test_join(bed, record_property):
+@pytest.mark.parametrize("share", range(JOIN_SHARES))
+def test_join(bed, record_property, share):
     """A joiner of a one-member cluster."""
     founder, joiner = bed.set(2, leave="asked")
     founder.start_and_wait()
@@ -97,7 +108,7 @@ def test_join(bed, record_property):
 
     begin()
     calls = trace(command(joiner), environment(joiner), bed.folder / "trace")
-    sweep(chosen(window(calls, begins_to_look)), survive, record_property, "join")
+    sweep(share_of(window(calls, begins_to_look), share), survive, record_property, f"join, share {share + 1} of {JOIN_SHARES}")
 
 
 def claimed_by(bed):
