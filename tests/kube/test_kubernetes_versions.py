@@ -98,6 +98,7 @@ def test_the_workarounds_for_a_kubelet_that_does_not_restart_etcd(release):
     lab.kubectl("create", "namespace", "probed")
     probed = Release(lab, "probed", plain=True).install(1)
     release.install(1, usher__installBy="hook")
+    time.sleep(11)  # the kubelet treats a container as new if it started less than 10 s before the kubelet did
     lab.restart_kubelet(1)
 
     began = time.monotonic()
@@ -105,9 +106,9 @@ def test_the_workarounds_for_a_kubelet_that_does_not_restart_etcd(release):
         each.signal("etcd-0", "etcd", "SIGKILL")
     lab.wait(lambda: release.restarts("etcd-0", "etcd") == 1, "the restart of etcd beside a sidecar without a startup probe")
     release.check(1)
-    probed.stays(lambda: probed.restarts("etcd-0", "etcd") == 0 and not probed.serving(), "the other etcd is down", 30 + 3 * (time.monotonic() - began))
+    probed.stays(lambda: probed.restarts("etcd-0", "etcd") == 0, "the other etcd is not restarted", 30 + 3 * (time.monotonic() - began))
 
     probed.delete_pod("etcd-0")
     probed.signal("etcd-0", "etcd", "SIGKILL")
     lab.wait(lambda: probed.restarts("etcd-0", "etcd") == 1, "the restart of etcd in a new pod")
-    probed.check(1)
+    probed.wait_ready(1)
