@@ -136,7 +136,7 @@ class Check:
             thread.join()
 
     def run(self):
-        """Two suites run at a time. Those on pods mostly wait, so they come first, and leave the CPU to the suites that only compute."""
+        """Two suites run at a time. Those on pods need less CPU, so they come first, beside the suites that only compute."""
         if len(self.reused) == len(self.suites) or not self.build("programs", PROGRAMS):
             return
         queue = self.queue_of(Kind.QUICK, Kind.PODS, Kind.CLUSTER)

@@ -201,6 +201,7 @@ def test_the_agent_is_an_input_of_every_suite_and_no_page_is_one_of_the_cluster_
     assert all({"agent/main.c", "Makefile"} <= set(files) for files in inputs.values())
     assert not [path for path in inputs["cluster-1"] if path.endswith(".md")]
     assert all("docs/backup-restore.md" in inputs[name] for name in ("guides", "kube-1", "lint"))
+    assert "tests/cluster/test_guide_kubeadm.py" in inputs["guides-covered"]
 
 
 @pytest.mark.parametrize("folder", ["cluster", "kube", "charts", "fault"])
@@ -216,9 +217,9 @@ def collect(command, **variables):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("folder, names", [("tests/cluster", ("cluster-", "guides", "matrix-")), ("tests/kube", ("kube", "scenario"))])
+@pytest.mark.parametrize("folder, names", [("tests/cluster", "cluster-.*|guides|matrix-.*"), ("tests/kube", "kube.*|scenario|guides-covered")])
 def test_the_two_targets_together_run_each_test_once(suites, folder, names):
-    chosen = [test for name, suite in suites.items() if name.startswith(names) for test in collect(suite.command, USHER_ROTATION="1")]
+    chosen = [test for name, suite in suites.items() if re.fullmatch(names, name) for test in collect(suite.command, USHER_ROTATION="1")]
     assert sorted(chosen) == sorted(collect(f"tests/run-pytest {folder}", USHER_VERSIONS="3.4,3.5,3.6,3.7"))
 
 
