@@ -13,6 +13,8 @@ void faults_pass_ms(int64_t ms)
             restore_scenario_tick();
         if (!sim_has_restores && sim_now_ms() % SECOND_MS == 0)
             user_acts(sim_is_calm);
+        if (sim_has_users && sim_now_ms() % SECOND_MS == 0)
+            app_users_tick();
         if (!sim_has_restores && sim_now_ms() % DATA_EVERY_MS == 0)
             rules_data();
         task_sleep_until(sim_now_ms() + STEP_MS);
