@@ -10,6 +10,7 @@
 
 #include "data_paths.h"
 #include "usher/disk/wal_header.h"
+#include "usher/util/utc_time.h"
 
 enum { STAT_BLOCK_BYTES = 512 };
 
@@ -36,12 +37,14 @@ static bool delete_halves(const struct halves *halves, struct usher_error *err)
 
 static void parse_name(const char *name, struct archive *out)
 {
-    struct tm parts = {0};
-    const char *why = strptime(name + strlen(USHER_ARCHIVE_PREFIX), "%Y%m%dT%H%M%SZ-", &parts), *dash;
+    int64_t time_s;
+    const char *rest = utc_time_read_compact(name + strlen(USHER_ARCHIVE_PREFIX), &time_s), *why, *dash;
 
     snprintf(out->name, sizeof out->name, "%s", name);
-    if (why == NULL || strftime(out->time, sizeof out->time, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0)
+    if (rest == NULL || rest[0] != '-')
         return;
+    utc_time_text(time_s, UTC_RFC3339, out->time);
+    why = rest + 1;
     dash = strchr(strncmp(why, "by-", 3) == 0 ? why + 3 : why, '-'); /* "by-permit" */
     if (dash != NULL)
         snprintf(out->why, sizeof out->why, "%.*s", (int)(dash - why), why);

@@ -17,6 +17,7 @@
 #include "usher/core/join/trial_protocol.h"
 #include "usher/disk/wal_header.h"
 #include "usher/util/text_file.h"
+#include "usher/util/utc_time.h"
 
 static bool is_directory(const char *path)
 {
@@ -207,14 +208,13 @@ static int lock_database(const char *data_dir, struct usher_error *err)
 }
 
 /* Archives are pruned by the time in their names, so a new one must sort last even if the clock was set back. */
-static time_t time_of_archive(const char *newest)
+static int64_t time_of_archive(const char *newest)
 {
-    time_t now = time(NULL);
-    struct tm parts = {0};
+    int64_t now_s = time(NULL), newest_s;
 
-    if (newest[0] == '\0' || strptime(newest + strlen(USHER_ARCHIVE_PREFIX), "%Y%m%dT%H%M%SZ", &parts) == NULL)
-        return now;
-    return timegm(&parts) >= now ? timegm(&parts) + 1 : now;
+    if (newest[0] == '\0' || utc_time_read_compact(newest + strlen(USHER_ARCHIVE_PREFIX), &newest_s) == NULL)
+        return now_s;
+    return newest_s >= now_s ? newest_s + 1 : now_s;
 }
 
 /* The WAL half of an archive is a sibling of the WAL directory, because etcd deletes that whole directory when it
@@ -248,9 +248,8 @@ static bool find_interrupted_archive(const char *data_dir, const char *wal_dir, 
 static void name_archive(const char *data_dir, const char *wal_dir, const char *newest, const char *why,
                          struct member_id id, char out[PATH_TEXT_BYTES])
 {
-    char hex[ID_TEXT_BYTES] = "unknown", stamp[32] = "";
-    time_t now = time_of_archive(newest);
-    struct tm parts;
+    char hex[ID_TEXT_BYTES] = "unknown", stamp[UTC_TIME_BYTES];
+    int64_t time_s = time_of_archive(newest);
 
     /* Data that a restore replaced must not end up under a name that --keep-archives deletes. */
     if (find_interrupted_archive(data_dir, wal_dir, newest, out) &&
@@ -258,8 +257,8 @@ static void name_archive(const char *data_dir, const char *wal_dir, const char *
         return;
     if (member_id_is_known(id))
         id_to_hex(id.value, hex);
-    if (gmtime_r(&now, &parts) == NULL || strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &parts) == 0)
-        snprintf(stamp, sizeof stamp, "%lld", (long long)now);
+    if (utc_time_text(time_s, UTC_COMPACT, stamp)[0] == '\0')
+        snprintf(stamp, sizeof stamp, "%lld", (long long)time_s);
     snprintf(out, PATH_TEXT_BYTES, "%s/" USHER_ARCHIVE_PREFIX "%s-%s-%s", data_dir, stamp, why, hex);
     for (unsigned n = 2; access(out, F_OK) == 0 && n < 100; n++)
         snprintf(out, PATH_TEXT_BYTES, "%s/" USHER_ARCHIVE_PREFIX "%s-%s-%s-%u", data_dir, stamp, why, hex, n);

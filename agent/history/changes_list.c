@@ -42,7 +42,7 @@ static void add_to_group(struct change_group *group, const struct change *change
 }
 
 /* NULL if the time is unknown. */
-static const char *time_text(int64_t time_ms, char out[TIMELINE_TIME_BYTES])
+static const char *time_text(int64_t time_ms, char out[UTC_TIME_BYTES])
 {
     return time_ms > 0 ? timeline_time_text(time_ms, out) : NULL;
 }
@@ -65,7 +65,7 @@ static json_t *with_key(json_t *object, bool is_whole, struct byte_view key)
 
 json_t *change_group_json(const struct change_group *group)
 {
-    char time[TIMELINE_TIME_BYTES];
+    char time[UTC_TIME_BYTES];
     json_t *counts =
         json_pack("{sI ss? sI sI}", "revision", (json_int_t)group->revision, "time", time_text(group->time_ms, time),
                   "puts", (json_int_t)group->puts, "deletes", (json_int_t)group->deletes);
@@ -75,7 +75,7 @@ json_t *change_group_json(const struct change_group *group)
 
 static bool print_revision(struct changes_list *list, const struct change_group *group)
 {
-    char time[TIMELINE_TIME_BYTES], key[KEY_TEXT_BYTES] = "";
+    char time[UTC_TIME_BYTES], key[KEY_TEXT_BYTES] = "";
 
     if (admin_wants_json(list->admin))
         return json_print_line(stdout, change_group_json(group));
@@ -91,7 +91,7 @@ static bool print_revision(struct changes_list *list, const struct change_group 
 static bool print_key(struct changes_list *list, const struct change *change)
 {
     const char *type = change->is_delete ? "delete" : "put";
-    char time[TIMELINE_TIME_BYTES], key[KEY_TEXT_BYTES];
+    char time[UTC_TIME_BYTES], key[KEY_TEXT_BYTES];
 
     if (admin_wants_json(list->admin))
         return json_print_line(stdout, with_key(json_pack("{sI ss? ss}", "revision", (json_int_t)change->revision,

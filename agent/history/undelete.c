@@ -25,7 +25,7 @@ static bool show_plan(struct undelete *run, struct usher_error *err)
 {
     const struct timeline_result *source = &run->source;
     size_t count = sum(run->planned, UNDELETE_CREATE, UNDELETE_TOO_LARGE);
-    char text[KEY_TEXT_BYTES], cluster[64] = "", received[TIMELINE_TIME_BYTES];
+    char text[KEY_TEXT_BYTES], cluster[64] = "", received[UTC_TIME_BYTES];
 
     if (cluster_id_is_known(source->cluster))
         snprintf(cluster, sizeof cluster, " of cluster %" PRIx64, source->cluster.value);

@@ -9,6 +9,7 @@
 #include "usher/util/json_fields.h"
 #include "usher/util/log.h"
 #include "usher/util/text_file.h"
+#include "usher/util/utc_time.h"
 
 enum { TOKEN_FILE_BYTES = 8 * 1024 - 64 };
 
@@ -207,12 +208,9 @@ static json_t *event_object(const struct kube_events *events, const char *type, 
                             const struct message *message)
 {
     const struct settings *settings = events->settings;
-    char name[NAME_BYTES + 64], now[32], shown[EVENT_MESSAGE_BYTES];
-    time_t seconds = time(NULL);
-    struct tm when;
+    char name[NAME_BYTES + 64], now[UTC_TIME_BYTES], shown[EVENT_MESSAGE_BYTES];
 
-    gmtime_r(&seconds, &when);
-    strftime(now, sizeof now, "%Y-%m-%dT%H:%M:%SZ", &when);
+    utc_time_text(time(NULL), UTC_RFC3339, now);
     snprintf(name, sizeof name, "%.180s.%llx.%u", settings->pod_name, (unsigned long long)events->instance,
              events->count);
     message_copy_line(message, shown, sizeof shown);

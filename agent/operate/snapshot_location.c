@@ -15,6 +15,7 @@
 #include "usher/disk/snapshot_file.h"
 #include "usher/disk/snapshot_history.h"
 #include "usher/util/json_fields.h"
+#include "usher/util/utc_time.h"
 
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
 {
@@ -66,7 +67,7 @@ uint64_t snapshot_newest_change(struct store *store, const struct store_limits *
 void snapshot_print_history(const struct admin_command *admin, const struct timeline_result *result)
 {
     const struct history_target *target = &admin->settings->history.to;
-    char time[TIMELINE_TIME_BYTES], received[TIMELINE_TIME_BYTES + 16] = "";
+    char time[UTC_TIME_BYTES], received[UTC_TIME_BYTES + 16] = "";
 
     if (result->skipped[0] != '\0')
         admin_print(admin, "warning: a segment is unusable, so other files take its place: %s", result->skipped);
@@ -155,19 +156,16 @@ enum { CELL_BYTES = 32 };
 #define ROW "%-20s  %12s  %10s  %-16s  "
 
 /* NULL if the time is unknown. */
-static const char *time_text(const struct store_entry *entry, char out[CELL_BYTES])
+static const char *time_text(const struct store_entry *entry, char out[UTC_TIME_BYTES])
 {
-    time_t moment = entry->time_s;
-    struct tm utc;
-
-    return moment > 0 && gmtime_r(&moment, &utc) != NULL && strftime(out, CELL_BYTES, "%Y-%m-%dT%H:%M:%SZ", &utc) > 0
-               ? out
-               : NULL;
+    if (entry->time_s <= 0 || utc_time_text(entry->time_s, UTC_RFC3339, out)[0] == '\0')
+        return NULL;
+    return out;
 }
 
 static void print_row(const struct store_entry *entry)
 {
-    char time[CELL_BYTES], revision[CELL_BYTES] = "-", size[CELL_BYTES], cluster[ID_TEXT_BYTES] = "-";
+    char time[UTC_TIME_BYTES], revision[CELL_BYTES] = "-", size[CELL_BYTES], cluster[ID_TEXT_BYTES] = "-";
 
     if (entry->has_our_name) {
         snprintf(revision, sizeof revision, "%" PRIu64, entry->name.revision);
@@ -192,7 +190,7 @@ static void print_table(const char *location, const struct store_entry *entries,
         fprintf(stderr, "warning: the list is limited to %d files, so older ones may be missing\n", STORE_LIST_MAX);
 }
 
-static const char *span_time_text(uint64_t digits, char out[TIMELINE_TIME_BYTES])
+static const char *span_time_text(uint64_t digits, char out[UTC_TIME_BYTES])
 {
     return timeline_time_text(snapshot_time_to_unix(digits) * 1000, out);
 }
@@ -211,7 +209,7 @@ static bool next_span(const struct timeline *timeline, struct timeline_extent *e
 static void print_spans(const struct timeline *timeline)
 {
     struct timeline_extent extent = {0};
-    char cluster[ID_TEXT_BYTES], first[TIMELINE_TIME_BYTES], last[TIMELINE_TIME_BYTES];
+    char cluster[ID_TEXT_BYTES], first[UTC_TIME_BYTES], last[UTC_TIME_BYTES];
     bool has_gap = false;
 
     if (timeline->segment_count > 0)
@@ -239,7 +237,7 @@ static bool print_value(const char *before, json_t *value)
 
 static json_t *entry_json(const struct store_entry *entry)
 {
-    char time[CELL_BYTES], cluster[ID_TEXT_BYTES];
+    char time[UTC_TIME_BYTES], cluster[ID_TEXT_BYTES];
 
     id_to_hex(entry->name.cluster.value, cluster);
     return json_pack("{so ss? so sI ss?}", "place", foreign_text(entry->location), "time", time_text(entry, time),
@@ -251,7 +249,7 @@ static json_t *entry_json(const struct store_entry *entry)
 static bool print_spans_json(const struct timeline *timeline, bool are_gaps)
 {
     struct timeline_extent extent = {0};
-    char cluster[ID_TEXT_BYTES], first[TIMELINE_TIME_BYTES], last[TIMELINE_TIME_BYTES];
+    char cluster[ID_TEXT_BYTES], first[UTC_TIME_BYTES], last[UTC_TIME_BYTES];
     bool is_printed = fputs(are_gaps ? "],\"gaps\":[" : "],\"changes\":{\"ranges\":[", stdout) != EOF;
     size_t count = 0;
 

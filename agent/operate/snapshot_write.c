@@ -50,7 +50,7 @@ static bool write_file(const struct admin_command *admin, struct store *store, s
 static void print_result(const struct admin_command *admin, const struct timeline_result *result)
 {
     const char *path = admin->settings->history.write_to;
-    char size[32], time[TIMELINE_TIME_BYTES];
+    char size[32], time[UTC_TIME_BYTES];
     struct snapshot_file file;
 
     snapshot_file_read(path, &file);

@@ -1,22 +1,16 @@
 #include "usher/record/record_json.h"
 
-#include <time.h>
+#include <string.h>
 
 #include "usher/util/json_fields.h"
-
-enum { TIME_BYTES = 32 };
+#include "usher/util/utc_time.h"
 
 /* Parses RFC 3339 in UTC, the format of the snapshot command's output. */
 static bool read_time(const json_t *object, int64_t *out_s)
 {
-    const char *text = json_get_text(object, "time");
-    struct tm parts = {0};
-    const char *end = text != NULL ? strptime(text, "%Y-%m-%dT%H:%M:%SZ", &parts) : NULL;
+    const char *zone = utc_time_read(json_text_of(object, "time"), out_s);
 
-    if (end == NULL || *end != '\0')
-        return false;
-    *out_s = timegm(&parts);
-    return *out_s > 0;
+    return zone != NULL && strcmp(zone, "Z") == 0 && *out_s > 0;
 }
 
 bool taken_snapshot_read(const json_t *object, struct taken_snapshot *out)
@@ -39,12 +33,10 @@ static bool put_id(json_t *object, const char *key, uint64_t id)
 
 json_t *taken_snapshot_new(const struct taken_snapshot *snapshot)
 {
-    time_t at = (time_t)snapshot->at_s;
-    char text[TIME_BYTES] = "";
-    struct tm parts;
+    char text[UTC_TIME_BYTES];
     json_t *object;
 
-    if (gmtime_r(&at, &parts) == NULL || strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0)
+    if (utc_time_text(snapshot->at_s, UTC_RFC3339, text)[0] == '\0')
         return NULL;
     object =
         json_pack("{ss ss sI sI ss}", "place", snapshot->location, "time", text, "revision",

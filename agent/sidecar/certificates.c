@@ -13,6 +13,7 @@
 #include "usher/sidecar/task.h"
 #include "usher/util/certificate.h"
 #include "usher/util/text_file.h"
+#include "usher/util/utc_time.h"
 
 /* etcd logs each check of its peer port, since the agent has no peer key. The agent cannot see the peer certificate's
  * file either. But a change of its own files suggests one, which the kubelet may deliver a minute or two later. */
@@ -40,11 +41,11 @@ static void describe_expiry(struct memory *memory, const struct settings *settin
                                               "a certificate that the agent uses"};
     const char *const places[KINDS] = {settings->local_endpoint, settings->join.peer_urls.url[0], settings->tls.cert};
     const struct certificate_times *times = &memory->chains[kind];
-    char dates[CERTIFICATE_DATES_BYTES], until[32];
+    char dates[CERTIFICATE_DATES_BYTES], until[UTC_TIME_BYTES];
 
     message_set(&memory->warning, "%s%s (%.250s)", times->is_of_issuer ? "a CA in the chain of " : "", labels[kind],
                 places[kind]);
-    certificate_write_time(times->until_s, until);
+    utc_time_text(times->until_s, UTC_MINUTES, until);
     if (certificate_is_valid_now(times, "it", dates))
         message_append(&memory->warning, " expires on %s", until);
     else

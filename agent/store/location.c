@@ -7,6 +7,8 @@
 #include <strings.h>
 #include <time.h>
 
+#include "usher/util/utc_time.h"
+
 #define FORMS "s3://BUCKET/PREFIX or file:DIR; append /NAME.db for a single snapshot"
 
 static bool starts_with(const char *text, const char *prefix) { return strncasecmp(text, prefix, strlen(prefix)) == 0; }
@@ -201,11 +203,9 @@ int64_t snapshot_time_to_unix(uint64_t digits)
 
 uint64_t snapshot_time_from_unix(int64_t time_s)
 {
-    time_t moment = time_s;
-    struct tm utc = {0};
-    char digits[16] = "0";
+    char digits[UTC_TIME_BYTES];
 
-    if (time_s <= 0 || gmtime_r(&moment, &utc) == NULL || strftime(digits, sizeof digits, "%Y%m%d%H%M%S", &utc) == 0)
+    if (time_s <= 0 || strlen(utc_time_text(time_s, UTC_DIGITS, digits)) != sizeof "YYYYMMDDhhmmss" - 1)
         return 0;
     return strtoull(digits, NULL, 10);
 }

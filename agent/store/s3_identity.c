@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 
 #include "s3_call.h"
 #include "store_parts.h"
 #include "usher/util/typed_text.h"
+#include "usher/util/utc_time.h"
 
 enum { HOST_BYTES = 256, RENEW_MARGIN_MS = 15 * 60 * 1000 };
 
@@ -232,18 +232,13 @@ static int64_t clamp_lifetime(int64_t seconds)
     return seconds < 0 ? 0 : seconds > LIFETIME_MAX_S ? LIFETIME_MAX_S : seconds;
 }
 
-/* RFC 3339, such as 2026-12-31T23:59:59Z or 2026-12-31T23:59:59.123+00:00. */
 static bool parse_expiration(const char *text, int64_t now_s, int64_t *out_lifetime_s)
 {
-    struct tm time = {0}, zone = {0};
-    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &time);
+    int64_t expires_s;
 
-    if (rest != NULL && rest[0] == '.')
-        rest += 1 + strspn(rest + 1, "0123456789");
-    rest = rest != NULL ? strptime(rest, "%z", &zone) : NULL;
-    if (rest == NULL || rest[0] != '\0')
+    if (!utc_time_parse_rfc3339(text, &expires_s))
         return false;
-    *out_lifetime_s = clamp_lifetime(timegm(&time) - zone.tm_gmtoff - now_s);
+    *out_lifetime_s = clamp_lifetime(expires_s - now_s);
     return true;
 }
 

@@ -3,20 +3,15 @@
 #include <time.h>
 
 #include "timeline_parts.h"
+#include "usher/util/utc_time.h"
 
 enum { RANGES_SHOWN = 6 };
 
-const char *timeline_time_text(int64_t time_ms, char out[TIMELINE_TIME_BYTES])
+const char *timeline_time_text(int64_t time_ms, char out[UTC_TIME_BYTES])
 {
-    time_t moment = time_ms / 1000;
-    struct tm utc;
-    size_t length = gmtime_r(&moment, &utc) != NULL ? strftime(out, TIMELINE_TIME_BYTES, "%Y-%m-%dT%H:%M:%S", &utc) : 0;
-
-    if (time_ms % 1000 != 0)
-        snprintf(out + length, TIMELINE_TIME_BYTES - length, ".%03dZ", (int)(time_ms % 1000));
-    else
-        snprintf(out + length, TIMELINE_TIME_BYTES - length, "Z");
-    return out;
+    if (time_ms % 1000 == 0)
+        return utc_time_text(time_ms / 1000, UTC_RFC3339, out);
+    return utc_time_text_ms(time_ms, out);
 }
 
 static bool refuse(struct backup *backup, enum reason reason, struct usher_error *err)
@@ -110,7 +105,7 @@ static void add_cluster(const struct backup *backup, struct cluster_id cluster, 
                                                                                        : extent.newest,
                                        .time = backup->goal.time};
     const struct timeline_snapshot *base = timeline_plan(&backup->timeline, &goal).base;
-    char location[STORE_TEXT_BYTES] = "none", time[TIMELINE_TIME_BYTES];
+    char location[STORE_TEXT_BYTES] = "none", time[UTC_TIME_BYTES];
 
     if (base != NULL)
         backup_locate(backup, base, location);
@@ -186,7 +181,7 @@ void backup_advise_earlier(const struct backup *backup, const struct timeline_sn
 bool backup_refuse_time(struct backup *backup, uint64_t before, struct usher_error *err)
 {
     bool is_gap = before > 0 && backup->result.has_segments;
-    char time[TIMELINE_TIME_BYTES];
+    char time[UTC_TIME_BYTES];
 
     usher_error_set(err, "the revision at %s is unknown: %s", timeline_time_text(backup->request.target.time_ms, time),
                     is_gap                        ? "the backup has a gap there"
@@ -213,7 +208,7 @@ bool backup_refuse_replay(struct backup *backup, uint64_t revision, uint64_t nex
 void backup_warn_of_end(struct backup *backup)
 {
     const struct cluster_id latest = timeline_choose_newest(&backup->timeline).cluster;
-    char *warning = backup->result.ends_before_target, time[TIMELINE_TIME_BYTES], id[ID_TEXT_BYTES];
+    char *warning = backup->result.ends_before_target, time[UTC_TIME_BYTES], id[ID_TEXT_BYTES];
 
     snprintf(warning, sizeof backup->result.ends_before_target,
              "the backup ends before %s. It is unknown whether the cluster was idle until then, or whether changes "

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "usher/util/text_file.h"
+#include "usher/util/utc_time.h"
 
 enum { CERTIFICATES_BYTES = 512 * 1024 };
 
@@ -100,26 +101,17 @@ struct certificate_times certificate_read_chain(const char *path, const char *ca
     return times;
 }
 
-void certificate_write_time(int64_t time_s, char out[32])
-{
-    time_t seconds = (time_t)time_s;
-    struct tm when = {0};
-
-    gmtime_r(&seconds, &when);
-    strftime(out, 32, "%Y-%m-%d %H:%M UTC", &when);
-}
-
 bool certificate_is_valid_now(const struct certificate_times *times, const char *subject,
                               char out[CERTIFICATE_DATES_BYTES])
 {
     int64_t now_s = (int64_t)time(NULL);
     bool has_begun = times->from_s <= now_s;
-    char date[32], now[32];
+    char date[UTC_TIME_BYTES], now[UTC_TIME_BYTES];
 
     if (has_begun && now_s < times->until_s)
         return true;
-    certificate_write_time(has_begun ? times->until_s : times->from_s, date);
-    certificate_write_time(now_s, now);
+    utc_time_text(has_begun ? times->until_s : times->from_s, UTC_MINUTES, date);
+    utc_time_text(now_s, UTC_MINUTES, now);
     snprintf(out, CERTIFICATE_DATES_BYTES, "%.90s %s %s (it is now %s)", subject,
              has_begun ? "expired on" : "is not valid before", date, now);
     return false;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "usher/util/json_fields.h"
+#include "usher/util/utc_time.h"
 
 static struct {
     enum log_format format;
@@ -26,16 +27,12 @@ void log_setup(enum log_format format, enum log_level level, const char *compone
 static const char *const level_names[] = {
     [LOG_LEVEL_DEBUG] = "debug", [LOG_LEVEL_INFO] = "info", [LOG_LEVEL_WARN] = "warn", [LOG_LEVEL_ERROR] = "error"};
 
-static void time_text(char out[64])
+static void time_text(char out[UTC_TIME_BYTES])
 {
     struct timespec now;
-    struct tm parts;
-    char seconds[32];
 
     clock_gettime(CLOCK_REALTIME, &now);
-    if (gmtime_r(&now.tv_sec, &parts) == NULL || strftime(seconds, sizeof seconds, "%Y-%m-%dT%H:%M:%S", &parts) == 0)
-        seconds[0] = '\0';
-    snprintf(out, 64, "%s.%03ldZ", seconds, now.tv_nsec / 1000000);
+    utc_time_text_ms((int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000, out);
 }
 
 static void write_json(enum log_level level, const char *reason, json_t *fields, const char *time_of_line,
@@ -79,7 +76,7 @@ static void write_text(enum log_level level, const char *reason, const char *tim
 void log_message_with_fields(enum log_level level, const char *reason, json_t *fields, const struct message *message)
 {
     int saved_errno = errno;
-    char time_of_line[64];
+    char time_of_line[UTC_TIME_BYTES];
 
     if (level >= logger.level) {
         time_text(time_of_line);

@@ -27,10 +27,13 @@ BANNED = {
     "atol": "strtoull with its checks", "atoll": "strtoull with its checks", "atof": "strtod with its checks", "strtok": "strcspn",
     "strtok_r": "strcspn", "system": "nothing: no shell is ever started", "popen": "nothing: no shell is ever started",
     "tmpnam": "mkstemp", "mktemp": "mkstemp", "tempnam": "mkstemp", "alloca": "a bounded array", "rand": "getrandom",
-    "srand": "getrandom", "random": "getrandom", "gethostbyname": "getaddrinfo", "inet_addr": "inet_pton", "asctime": "strftime",
-    "ctime": "strftime", "localtime": "gmtime_r", "gmtime": "gmtime_r", "vfork": "fork or posix_spawn", "signal": "sigaction (signal(X, SIG_IGN) and SIG_DFL are fine)",
+    "srand": "getrandom", "random": "getrandom", "gethostbyname": "getaddrinfo", "inet_addr": "inet_pton", "asctime": "utc_time_text",
+    "strftime": "utc_time_text", "strptime": "utc_time_read", "ctime": "utc_time_text", "localtime": "gmtime_r", "gmtime": "gmtime_r", "vfork": "fork or posix_spawn", "signal": "sigaction (signal(X, SIG_IGN) and SIG_DFL are fine)",
     "setjmp": "a return value", "longjmp": "a return value",
 }
+
+# The one file that wraps a banned function for the others.
+WRAPPED_IN = {"strftime": "agent/util/utc_time.c", "strptime": "agent/util/utc_time.c"}
 
 # The scanf family splits bounded words; numbers it reads without seeing overflow, and a word without a width it writes without end.
 SCANF = re.compile(r'\bf?s?scanf\s*\([^"]*"(?:\\.|[^"\\])*?%(?:\d*(?:hh|ll|[hljzt])?[diouxXeEfg]|s|\[)')
@@ -120,6 +123,8 @@ def banned():
         text = read(path)
         for number, line in enumerate(code_of(text).splitlines(), 1):
             for found in pattern.finditer(HARMLESS_SIGNAL.sub("", line)):
+                if WRAPPED_IN.get(found.group(1)) == path:
+                    continue
                 breaches.append(f"{path}:{number}: {found.group(1)}(): use {BANNED[found.group(1)]}")
         for number, line in enumerate(text.splitlines(), 1):
             if SCANF.search(line):

@@ -11,6 +11,7 @@
 
 #include "scratch.h"
 #include "usher/util/certificate.h"
+#include "usher/util/utc_time.h"
 
 enum { DAY_S = 24 * 3600 };
 
@@ -81,14 +82,14 @@ static void an_invalid_period_is_reported_with_dates(void **state)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct certificate_facts facts;
-        char text[CERTIFICATE_DATES_BYTES] = "", date[32], expected[128];
+        char text[CERTIFICATE_DATES_BYTES] = "", date[UTC_TIME_BYTES], expected[128];
         write_certificate(path, NULL, rows[i].from_s, rows[i].until_s);
         certificate_read(path, "", &facts);
         assert_int_equal(certificate_is_valid_now(&facts.times, "it", text), rows[i].message == NULL);
         assert_int_equal(facts.left_s > 0, rows[i].message == NULL);
         if (rows[i].message == NULL)
             continue;
-        certificate_write_time(rows[i].from_s > 0 ? facts.times.from_s : facts.times.until_s, date);
+        utc_time_text(rows[i].from_s > 0 ? facts.times.from_s : facts.times.until_s, UTC_MINUTES, date);
         snprintf(expected, sizeof expected, "%s%s (it is now 2", rows[i].message, date);
         assert_ptr_equal(strstr(text, expected), text);
     }

@@ -7,6 +7,7 @@
 #include "usher/core/cluster/agent_report.h"
 #include "usher/core/join/join_facts.h"
 #include "usher/util/error.h"
+#include "usher/util/utc_time.h"
 
 #define USHER_ARCHIVE_PREFIX "usher-archive-"
 #define ARCHIVE_WHY_REPLACED "replaced"
@@ -51,9 +52,9 @@ USHER_MUST_CHECK bool data_dir_discard_restore(const char *data_dir, const char 
  * NULL) has a second half of the same name next to it; both count as one archive. */
 struct archive {
     char name[NAME_MAX + 1];
-    char time[24];  /* RFC 3339; "" if the name does not contain one */
-    char why[24];   /* "replaced", "removed", "damaged", ...; "" if the name does not say */
-    uint64_t bytes; /* allocated on disk, both halves */
+    char time[UTC_TIME_BYTES]; /* RFC 3339; "" if the name does not contain one */
+    char why[24];              /* "replaced", "removed", "damaged", ...; "" if the name does not say */
+    uint64_t bytes;            /* allocated on disk, both halves */
 };
 
 struct archive_list {

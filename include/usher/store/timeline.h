@@ -6,9 +6,10 @@
 #include "usher/core/operate/timeline_plan.h"
 #include "usher/disk/change.h"
 #include "usher/store/store.h"
+#include "usher/util/utc_time.h"
 
 /* The names of this many segments take 20 MB. At one segment in 10 s, they cover 60 days. */
-enum { TIMELINE_SEGMENTS_MAX = 512 * 1024, TIMELINE_TIME_BYTES = 32 };
+enum { TIMELINE_SEGMENTS_MAX = 512 * 1024 };
 
 struct timeline_request {
     struct store *store;
@@ -59,4 +60,4 @@ USHER_MUST_CHECK bool timeline_list(struct store *store, const struct store_limi
 void timeline_free(struct timeline *timeline);
 
 /* Formats Unix time as "2026-12-31T23:59:59Z", with milliseconds unless they are 0. Returns `out`. */
-const char *timeline_time_text(int64_t time_ms, char out[TIMELINE_TIME_BYTES]);
+const char *timeline_time_text(int64_t time_ms, char out[UTC_TIME_BYTES]);

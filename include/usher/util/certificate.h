@@ -21,8 +21,6 @@ struct certificate_times certificate_read_chain(const char *path, const char *ca
  * local time, because the clock may be wrong. */
 bool certificate_is_valid_now(const struct certificate_times *times, const char *subject,
                               char out[CERTIFICATE_DATES_BYTES]);
-/* Formats a Unix time as "2026-12-31 23:59 UTC". */
-void certificate_write_time(int64_t time_s, char out[32]);
 
 /* Reads the first certificate of a PEM file. `host` is the name or address (IPv6 without brackets) to check it for, or
  * "" for no check. On failure the state in `out` is UNREADABLE, with a description of the problem. */
