@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "import_parts.h"
+#include "usher/join/etcd_json.h"
 #include "usher/util/base64.h"
 
 enum { CALL_MS = 10 * 1000, BODY_BYTES = 32 * 1024 * 1024, RECORDS_PER_PAGE = 1000 };
@@ -146,27 +147,9 @@ bool import_batch_is_full(const struct import_batch *batch, size_t more_bytes)
 static bool send_request(const struct import *import, const char *path, const char *body, json_t **out_reply,
                          struct usher_error *err)
 {
-    const struct world *world = import->admin->world;
-    struct plain_response response = {0};
-    const char *message;
-    json_t *reply;
+    const struct deadline deadline = deadline_earlier(import->admin->deadline, deadline_in_ms(CALL_MS));
 
-    *out_reply = NULL;
-    world->maintenance.raw_request(world->self, import->address, path, body,
-                                   deadline_earlier(import->admin->deadline, deadline_in_ms(CALL_MS)), &response);
-    reply = json_loadb(bounded_text_c(&response.text), response.text.length_bytes, 0, NULL);
-    message = json_string_value(json_object_get(reply, "message"));
-    if (response.status == 0)
-        usher_error_set(err, "etcd does not respond: %.200s", bounded_text_c(&response.text));
-    else if (response.status != 200)
-        usher_error_set(err, "etcd rejected the request: %.200s",
-                        message != NULL ? message : bounded_text_c(&response.text));
-    else if (!json_is_object(reply))
-        usher_error_set(err, "etcd's response is not a JSON object");
-    else
-        *out_reply = json_incref(reply);
-    bounded_text_done(&response.text);
-    json_decref(reply);
+    *out_reply = etcd_json_call(import->admin->world, import->address, path, body, deadline, err);
     return *out_reply != NULL;
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/join/etcd_json.h"
 #include "usher/util/json_fields.h"
 
 #define LEASE_ID "8463222909679461991" /* "usherdfg" in ASCII */
@@ -25,21 +26,11 @@ static void note_leader(struct maintenance_lock *lock, const struct admin_comman
 static json_t *call(const struct maintenance_lock *lock, const struct admin_command *admin, const char *path,
                     const char *body, struct etcd_answer *out)
 {
-    struct plain_response answer = {0};
-    json_t *response;
+    struct usher_error err = {0};
+    json_t *response = etcd_json_call(admin->world, lock->address, path, body, deadline_in_ms(CALL_MS), &err);
 
-    admin->world->maintenance.raw_request(admin->world->self, lock->address, path, body, deadline_in_ms(CALL_MS),
-                                          &answer);
-    response = json_loads(bounded_text_c(&answer.text), 0, NULL);
-    /* Old versions of etcd answer auth requests without a header. */
-    if (answer.status != 200 || !json_is_object(response)) {
-        const char *error = json_get_text(response, json_object_get(response, "message") != NULL ? "message" : "error");
-        snprintf(out->message, sizeof out->message, "%s: %.120s", path,
-                 error != NULL ? error : bounded_text_c(&answer.text));
-        json_decref(response);
-        response = NULL;
-    }
-    bounded_text_done(&answer.text);
+    if (response == NULL)
+        message_copy_line(&err.message, out->message, sizeof out->message);
     return response;
 }
 

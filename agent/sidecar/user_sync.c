@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/join/etcd_json.h"
 #include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/log.h"
@@ -24,9 +25,8 @@ struct user {
 /* Takes ownership of `request`. Returns the response, which the caller releases, or NULL with the error set. */
 static json_t *call(const struct user_sync *sync, const char *name, json_t *request)
 {
-    const struct world *world = sync->usher->world;
+    const struct usher *usher = sync->usher;
     char path[64], *body = request != NULL ? json_dumps(request, JSON_COMPACT) : NULL;
-    struct plain_response answer = {0};
     json_t *response;
 
     json_decref(request);
@@ -35,18 +35,9 @@ static json_t *call(const struct user_sync *sync, const char *name, json_t *requ
         return NULL;
     }
     snprintf(path, sizeof path, "/v3/auth/%s", name);
-    world->maintenance.raw_request(world->self, sync->usher->settings->local_endpoint, path, body, sync->deadline,
-                                   &answer);
+    response = etcd_json_call(usher->world, usher->settings->local_endpoint, path, body, sync->deadline, sync->err);
     OPENSSL_cleanse(body, strlen(body));
     free(body);
-    response = json_loads(bounded_text_c(&answer.text), 0, NULL);
-    if (answer.status != 200 || !json_is_object(response)) {
-        const char *error = json_get_text(response, json_object_get(response, "message") != NULL ? "message" : "error");
-        usher_error_set(sync->err, "%s: %.200s", path, error != NULL ? error : bounded_text_c(&answer.text));
-        json_decref(response);
-        response = NULL;
-    }
-    bounded_text_done(&answer.text);
     return response;
 }
 
