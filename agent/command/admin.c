@@ -69,24 +69,6 @@ static enum usher_exit run(struct parts *parts, const struct settings *settings,
     return result;
 }
 
-static const struct {
-    const char *log_name;
-    const struct admin_ops *ops;
-} commands[] = {
-    [SETTINGS_FOR_TRANSFER_LEADER] = {"handover", &admin_transfer_leader_ops},
-    [SETTINGS_FOR_REMOVE_MEMBER] = {"retire", &admin_remove_member_ops},
-    [SETTINGS_FOR_REPLACE] = {"replace", &admin_replace_ops},
-    [SETTINGS_FOR_DEFRAG] = {"shrink", &admin_defrag_ops},
-    [SETTINGS_FOR_MIGRATE] = {"move", NULL},
-    [SETTINGS_FOR_SNAPSHOT] = {"snapshot", &admin_snapshot_ops},
-    [SETTINGS_FOR_RESCUE] = {"rescue", &admin_rescue_ops},
-    [SETTINGS_FOR_RESTORE] = {"restore", &admin_restore_ops},
-    [SETTINGS_FOR_IMPORT_V2] = {"import-v2", &admin_import_v2_ops},
-    [SETTINGS_FOR_VERIFY] = {"verify", &admin_verify_ops},
-    [SETTINGS_FOR_UNDELETE] = {"undelete", &admin_undelete_ops},
-    [SETTINGS_FOR_CHANGES] = {"changes", &admin_changes_ops},
-};
-
 /* An operand selects it, because every flag can also come from the pod's environment. */
 static bool is_shipper(const struct settings *settings)
 {
@@ -94,9 +76,9 @@ static bool is_shipper(const struct settings *settings)
            strncmp(settings->operands[1], SHIPPER_OPERAND_PREFIX, strlen(SHIPPER_OPERAND_PREFIX)) == 0;
 }
 
-static enum usher_exit run_command(const struct settings *settings, const char *name)
+static enum usher_exit run_command(const struct command *command, const struct settings *settings, const char *name)
 {
-    const struct admin_ops *ops = is_shipper(settings) ? &admin_ship_ops : commands[command_find(name)->settings].ops;
+    const struct admin_ops *ops = is_shipper(settings) ? &admin_ship_ops : command->admin;
     struct admin_ops retire = admin_remove_member_ops;
     struct parts *parts = calloc(1, sizeof *parts);
     struct usher_error err = {.text = "out of memory"};
@@ -115,9 +97,13 @@ static enum usher_exit run_command(const struct settings *settings, const char *
     return result;
 }
 
-enum usher_exit command_admin(int argc, char *argv[])
+enum usher_exit command_admin(const struct command *command, int argc, char *argv[])
 {
-    enum settings_command which = command_find(argv[0])->settings;
+    enum usher_exit result = USHER_EXIT_FAILED;
+    struct settings *settings = command_read_settings(command, argc, argv, &result);
 
-    return command_run(which, commands[which].log_name, argc, argv, run_command);
+    if (settings != NULL)
+        result = run_command(command, settings, argv[0]);
+    free(settings);
+    return result;
 }

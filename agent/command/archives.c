@@ -168,7 +168,7 @@ static enum usher_exit run(const struct settings *settings, const char *name)
     return result;
 }
 
-enum usher_exit command_archives(int argc, char *argv[])
+enum usher_exit command_archives(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_ARCHIVES, "archives", argc, argv, run);
+    return command_run(command, argc, argv, run);
 }

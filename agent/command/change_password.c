@@ -43,7 +43,7 @@ static enum usher_exit run_change_password(const struct settings *settings, cons
     return command_end(name, result, &err);
 }
 
-enum usher_exit command_change_password(int argc, char *argv[])
+enum usher_exit command_change_password(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_CHECK_AUTH, "change-password", argc, argv, run_change_password);
+    return command_run(command, argc, argv, run_change_password);
 }

@@ -72,7 +72,7 @@ static bool await_sidecar(const char *plan_dir, struct usher_error *err)
     return true;
 }
 
-enum usher_exit command_install(int argc, char *argv[])
+enum usher_exit command_install(const struct command *command, int argc, char *argv[])
 {
     struct usher_error err = {0};
     bool waits = argc == 3 && strcmp(argv[1], "--wait") == 0;
@@ -80,7 +80,7 @@ enum usher_exit command_install(int argc, char *argv[])
     bool is_done;
 
     if ((argc != 2 && !waits) || directory[0] == '-')
-        return help_usage_error("install");
+        return help_usage_error(command);
     is_done = install(directory, &err) && (!waits || await_sidecar(directory, &err));
     return command_end("install", is_done ? USHER_EXIT_DONE : USHER_EXIT_FAILED, &err);
 }
@@ -100,9 +100,9 @@ static enum usher_exit run_secrets(const struct settings *settings, const char *
     return command_end(name, is_done ? USHER_EXIT_DONE : err.exit, &err);
 }
 
-enum usher_exit command_secrets(int argc, char *argv[])
+enum usher_exit command_secrets(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_SECRETS, "secrets", argc, argv, run_secrets);
+    return command_run(command, argc, argv, run_secrets);
 }
 
 /* `etcd-usher check-auth`: does every endpoint refuse a client without credentials? `helm test` runs it. */
@@ -164,9 +164,9 @@ static enum usher_exit run_check_auth(const struct settings *settings, const cha
     return command_end(name, result, &err);
 }
 
-enum usher_exit command_check_auth(int argc, char *argv[])
+enum usher_exit command_check_auth(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_CHECK_AUTH, "check-auth", argc, argv, run_check_auth);
+    return command_run(command, argc, argv, run_check_auth);
 }
 
 /* `etcd-usher enable-auth`: what --enable-auth does, without its wait for other sites. */
@@ -197,20 +197,20 @@ static enum usher_exit run_enable_auth(const struct settings *settings, const ch
     return command_end(name, result, &err);
 }
 
-enum usher_exit command_enable_auth(int argc, char *argv[])
+enum usher_exit command_enable_auth(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_CHECK_AUTH, "enable-auth", argc, argv, run_enable_auth);
+    return command_run(command, argc, argv, run_enable_auth);
 }
 
 /* `etcd-usher errand`: idles until a signal, to keep a pod for admin commands at a migration site without members. */
-enum usher_exit command_errand(int argc, char *argv[])
+enum usher_exit command_errand(const struct command *command, int argc, char *argv[])
 {
     sigset_t signals;
     int number;
 
     (void)argv;
     if (argc > 1)
-        return help_usage_error("errand");
+        return help_usage_error(command);
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGINT);

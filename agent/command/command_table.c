@@ -1,8 +1,8 @@
-/* The names and the --help of every command. main.c has their functions, and settings_help.c the flags' texts. */
+/* Every command: its names, its function and its --help. settings_help.c has the flags' texts. */
 #include <string.h>
 
 #include "usher/command/commands.h"
-#include "usher/util/build_commit.h"
+#include "usher/operate/admin.h"
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
                   backup[] = "backup and recovery commands",
@@ -10,6 +10,7 @@ static const char inspect[] = "inspection commands", manage[] = "membership and 
 
 const struct command command_table[] = {
     {.name = "status",
+     .run = command_status,
      .group = inspect,
      .summary = "show the members, the leader and the fault tolerance",
      .description =
@@ -23,6 +24,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_STATUS,
      .flags = "output watch"},
     {.name = "preflight",
+     .run = command_preflight,
      .group = inspect,
      .summary = "check whether this pod can join, or a migration can start",
      .description =
@@ -38,6 +40,8 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_PREFLIGHT,
      .flags = "etcd-flags ignore-checks listen-for reach output"},
     {.name = "verify",
+     .run = command_admin,
+     .admin = &admin_verify_ops,
      .group = inspect,
      .summary = "check that all voters have the same data",
      .description = "Compare the key-value hash, member list, cluster ID and alarms of all voters. Each voter in turn "
@@ -50,6 +54,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_VERIFY,
      .flags = "output"},
     {.name = "check-auth",
+     .run = command_check_auth,
      .group = inspect,
      .summary = "check that etcd rejects clients without credentials",
      .description = "Send a read without credentials to each endpoint, or to the local etcd if no endpoints are set. "
@@ -59,6 +64,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_CHECK_AUTH,
      .flags = "endpoints"},
     {.name = "explain",
+     .run = command_explain,
      .group = inspect,
      .summary = "explain a reason from a log line, event or metric",
      .description =
@@ -74,6 +80,7 @@ const struct command command_table[] = {
                  "etcd-usher explain /run/etcd-usher/facts.json",
      .flags = "--reasons  print all reasons as a Markdown table"},
     {.name = "version",
+     .run = command_version,
      .group = inspect,
      .summary = "print the version",
      .description = "Print the version of etcd-usher.",
@@ -81,6 +88,8 @@ const struct command command_table[] = {
      .examples = "etcd-usher version"},
     {.name = "transfer-leader",
      .alias = "handover",
+     .run = command_admin,
+     .admin = &admin_transfer_leader_ops,
      .group = manage,
      .summary = "transfer the leadership to another member",
      .description = "Transfer the leadership to MEMBER, given by name, ID, URL or host. Without MEMBER, choose a "
@@ -92,6 +101,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_TRANSFER_LEADER,
      .flags = "leader-preference dry-run"},
     {.name = "enable-auth",
+     .run = command_enable_auth,
      .group = manage,
      .summary = "enable etcd's authentication now",
      .description = "Give --user its password and the role root, and enable authentication through the local etcd. "
@@ -102,6 +112,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_CHECK_AUTH,
      .flags = "local-endpoint"},
     {.name = "change-password",
+     .run = command_change_password,
      .group = manage,
      .summary = "change the password of the agent's etcd user",
      .description = "Give --user the password in --password-file, through the local etcd. The old password must be in "
@@ -113,6 +124,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_CHECK_AUTH,
      .flags = "local-endpoint"},
     {.name = "leave",
+     .run = command_leave,
      .group = manage,
      .summary = "remove this pod's member from the cluster",
      .description = "Ask the local sidecar to remove this pod's member from the cluster, and wait for the result. If "
@@ -124,6 +136,8 @@ const struct command command_table[] = {
      .flags = "leave-timeout"},
     {.name = "remove-member",
      .alias = "retire",
+     .run = command_admin,
+     .admin = &admin_remove_member_ops,
      .group = manage,
      .summary = "remove members that are dead or have no agent",
      .description = "Remove members that are dead, or that run without an agent, one at a time. Give each MEMBER by "
@@ -140,6 +154,8 @@ const struct command command_table[] = {
      .flags = "other-side dry-run"},
     {.name = "defrag",
      .alias = "shrink",
+     .run = command_admin,
+     .admin = &admin_defrag_ops,
      .group = manage,
      .summary = "defragment the members one at a time, optionally after a compaction",
      .description = "Defragment the members one at a time, the leader last, to return free database pages to the file "
@@ -153,6 +169,8 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_DEFRAG,
      .flags = "keep dry-run output"},
     {.name = "import-v2",
+     .run = command_admin,
+     .admin = &admin_import_v2_ops,
      .group = manage,
      .summary = "copy the keys of etcd's v2 API to v3 while clients write",
      .description = "Copy the keys of the v2 API to the v3 API, and keep copying changes until a run with "
@@ -166,6 +184,8 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_IMPORT_V2,
      .flags = "prefix dest-prefix transformer writers-moved dry-run"},
     {.name = "snapshot",
+     .run = command_admin,
+     .admin = &admin_snapshot_ops,
      .group = backup,
      .summary = "save, list or verify snapshots",
      .description = "Save a verified snapshot, in the format of `etcdctl snapshot save`, to FILE (- for standard "
@@ -186,6 +206,8 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_SNAPSHOT,
      .flags = "check list write to-revision to-time from-volume scheduled snapshot-keep output"},
     {.name = "changes",
+     .run = command_admin,
+     .admin = &admin_changes_ops,
      .group = backup,
      .summary = "list the puts and deletes of each revision, to find a mistake",
      .description =
@@ -201,6 +223,8 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_CHANGES,
      .flags = "prefix from from-revision to-revision to-time keys output"},
     {.name = "undelete",
+     .run = command_admin,
+     .admin = &admin_undelete_ops,
      .group = backup,
      .summary = "bring back deleted keys, while the cluster runs",
      .description = "Recreate KEY, or the keys under a prefix, as they were at a revision. The command reads etcd's "
@@ -216,6 +240,8 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_UNDELETE,
      .flags = "prefix to-revision to-time from overwrite yes dry-run output"},
     {.name = "restore",
+     .run = command_admin,
+     .admin = &admin_restore_ops,
      .group = backup,
      .summary = "replace the cluster's data with a snapshot or the newest volume",
      .description = "Stop all members of this StatefulSet, and bootstrap a new cluster from a snapshot or from this "
@@ -232,6 +258,8 @@ const struct command command_table[] = {
      .flags = "to-revision to-time from-volume gone allow-older reset-root-password again join cancel yes expect-plan "
               "dry-run output"},
     {.name = "rescue",
+     .run = command_admin,
+     .admin = &admin_rescue_ops,
      .group = backup,
      .summary = "find the volume with the newest data after a permanent loss of quorum",
      .description = "Ask the agents what each volume contains, and name the one with the newest data. Changes nothing. "
@@ -243,6 +271,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_RESCUE,
      .flags = "gone output"},
     {.name = "archives",
+     .run = command_archives,
      .group = backup,
      .summary = "list or delete the archived data on this volume",
      .description = "List or delete the archives on this volume. An archive is member data that the agent moved aside, "
@@ -254,6 +283,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_ARCHIVES,
      .flags = "delete delete-replaced dry-run output"},
     {.name = "init",
+     .run = command_init,
      .group = internal,
      .summary = "decide how etcd starts, add the member and write the start plan",
      .description =
@@ -265,6 +295,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_INIT,
      .flags = "name peer-url endpoints bootstrap set-record"},
     {.name = "sidecar",
+     .run = command_sidecar,
      .group = internal,
      .summary = "serve probes and metrics, and promote and remove this pod's member",
      .description = "Run beside etcd. Serve probes, status and metrics, promote this pod's learner, and remove the "
@@ -277,6 +308,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_SIDECAR,
      .flags = "with-init listen enable-auth users-file"},
     {.name = "install",
+     .run = command_install,
      .group = internal,
      .summary = "copy the launcher into a shared directory",
      .description = "Copy the launcher, etcd-usher-exec, from the directory of this program into DIR, a directory that "
@@ -285,6 +317,7 @@ const struct command command_table[] = {
      .usage = "[--wait] DIR",
      .examples = "etcd-usher install /usher"},
     {.name = "secrets",
+     .run = command_secrets,
      .group = internal,
      .summary = "create the password and certificate Secrets, and renew the certificates",
      .description = "Create the Secrets for etcd's root password, JWT key, CA and certificates, and renew "
@@ -295,6 +328,7 @@ const struct command command_table[] = {
      .flags = "inventory password-secret jwt-secret ca-secret server-secret peer-secret hosts users publish"},
     {.name = "migrate",
      .alias = "move",
+     .run = command_admin,
      .group = internal,
      .summary = "print the next step of a migration between two StatefulSets",
      .description =
@@ -309,6 +343,8 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_MIGRATE,
      .flags = "dry-run output"},
     {.name = "replace",
+     .run = command_admin,
+     .admin = &admin_replace_ops,
      .group = internal,
      .summary = "remove a pod's member, so that the recreated pod joins as a new member",
      .description = "Remove the member of POD, a pod of this StatefulSet, if the cluster can tolerate that. `kubectl "
@@ -318,6 +354,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_REPLACE,
      .flags = "new-volume expect-plan dry-run output"},
     {.name = "question",
+     .run = command_question,
      .group = internal,
      .summary = "print the permit that this pod is waiting for, as JSON",
      .description = "Print the permit (a one-time approval) that this pod is waiting for, as one line of JSON. "
@@ -327,6 +364,7 @@ const struct command command_table[] = {
      .settings = SETTINGS_FOR_LEAVE,
      .flags = "plan-dir"},
     {.name = "receive",
+     .run = command_receive,
      .group = internal,
      .summary = "save a snapshot from standard input on this pod's volume",
      .description = "Read a snapshot from standard input, verify it, and save it as FILE. By default it is saved in "
@@ -336,6 +374,7 @@ const struct command command_table[] = {
      .flags = "--output FORMAT        table | json: output format (default: table)\n"
               "--decryption-key FILE  age private key; - reads it from standard input, before the snapshot"},
     {.name = "errand",
+     .run = command_errand,
      .group = internal,
      .summary = "wait for a signal, to keep a helper pod running",
      .description = "Wait for SIGTERM, SIGINT or SIGHUP. This keeps a helper pod running, so that `kubectl usher` can "
@@ -352,12 +391,6 @@ const struct command *command_find(const char *name)
             (command_table[i].alias != NULL && strcmp(name, command_table[i].alias) == 0))
             return &command_table[i];
     return NULL;
-}
-
-static void print_lines(FILE *to, const char *lines, const char *first_prefix, const char *prefix)
-{
-    for (const char *line = lines; line != NULL; line = strchr(line, '\n') != NULL ? strchr(line, '\n') + 1 : NULL)
-        fprintf(to, "%s%.*s\n", line == lines ? first_prefix : prefix, (int)strcspn(line, "\n"), line);
 }
 
 void help_print_overview(FILE *to)
@@ -384,50 +417,4 @@ void help_print_overview(FILE *to)
           "Run `etcd-usher COMMAND --help` for the examples and flags of a command. In the agent's container,\n"
           "commands take the addresses and credentials from its environment.\n",
           to);
-}
-
-static void print_usage(FILE *to, const struct command *command)
-{
-    char first[64], further[64];
-    const char *gap = command->usage[0] != '\0' ? " " : "";
-
-    snprintf(first, sizeof first, "usage: etcd-usher %s%s", command->name, gap);
-    snprintf(further, sizeof further, "       etcd-usher %s%s", command->name, gap);
-    print_lines(to, command->usage, first, further);
-}
-
-enum usher_exit help_usage_error(const char *name)
-{
-    const struct command *command = command_find(name);
-
-    if (command != NULL)
-        print_usage(stderr, command);
-    fprintf(stderr, "See `etcd-usher %s --help`.\n", name);
-    return USHER_EXIT_USAGE;
-}
-
-void help_print_command(FILE *to, const struct command *command)
-{
-    help_print_wrapped(to, command->description, 0);
-    fputc('\n', to);
-    print_usage(to, command);
-    if (command->alias != NULL)
-        fprintf(to, "\nalias: etcd-usher %s\n", command->alias);
-    print_lines(to, command->examples, "\nexamples:\n  ", "  ");
-    if (command->settings == SETTINGS_FOR_UNKNOWN) {
-        print_lines(to, command->flags, "\nflags:\n  ", "  ");
-        return;
-    }
-    settings_print_flags(to, command->settings, command->flags);
-    fputs("\nThe names in brackets are environment variables. A flag overrides them.\n", to);
-}
-
-enum usher_exit command_version(int argc, char *argv[])
-{
-    (void)argv;
-    if (argc > 1)
-        return help_usage_error("version");
-    /* As SemVer build metadata, so that the version remains the second and last word, where scripts read it. */
-    printf("etcd-usher " USHER_VERSION "%s%s\n", build_commit()[0] != '\0' ? "+" : "", build_commit());
-    return USHER_EXIT_DONE;
 }

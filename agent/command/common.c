@@ -60,24 +60,36 @@ static void warn_of_surprises(enum settings_command command, const struct settin
     }
 }
 
-enum usher_exit command_run(enum settings_command command, const char *name, int argc, char *argv[],
-                            enum usher_exit (*run)(const struct settings *settings, const char *name))
+struct settings *command_read_settings(const struct command *command, int argc, char *argv[], enum usher_exit *out_exit)
 {
     struct settings *settings = calloc(1, sizeof *settings);
     struct usher_error err = {0};
-    enum usher_exit result;
 
-    if (settings == NULL)
-        return command_out_of_memory(argv[0]);
-    if (settings_read(command, argc, argv, environ, settings, &err)) {
-        log_setup(settings->log_format, settings->log_level, name);
-        warn_of_typos();
-        warn_of_surprises(command, settings);
-        result = run(settings, argv[0]);
-    } else {
-        warn_of_typos();
-        result = command_end(argv[0], err.exit, &err);
+    if (settings == NULL) {
+        *out_exit = command_out_of_memory(argv[0]);
+        return NULL;
     }
+    if (!settings_read(command->settings, argc, argv, environ, settings, &err)) {
+        warn_of_typos();
+        *out_exit = command_end(argv[0], err.exit, &err);
+        free(settings);
+        return NULL;
+    }
+    /* The log's `component` is released under the older name. */
+    log_setup(settings->log_format, settings->log_level, command->alias != NULL ? command->alias : command->name);
+    warn_of_typos();
+    warn_of_surprises(command->settings, settings);
+    return settings;
+}
+
+enum usher_exit command_run(const struct command *command, int argc, char *argv[],
+                            enum usher_exit (*run)(const struct settings *settings, const char *name))
+{
+    enum usher_exit result = USHER_EXIT_FAILED;
+    struct settings *settings = command_read_settings(command, argc, argv, &result);
+
+    if (settings != NULL)
+        result = run(settings, argv[0]);
     free(settings);
     return result;
 }

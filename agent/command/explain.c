@@ -198,7 +198,7 @@ static enum usher_exit explain_file(const char *path)
     return exit_code;
 }
 
-enum usher_exit command_explain(int argc, char *argv[])
+enum usher_exit command_explain(const struct command *command, int argc, char *argv[])
 {
     if (argc == 2 && strcmp(argv[1], "--reasons") == 0)
         return print_reasons();
@@ -206,5 +206,5 @@ enum usher_exit command_explain(int argc, char *argv[])
         return USHER_EXIT_DONE;
     if (argc == 2 && (argv[1][0] != '-' || argv[1][1] == '\0'))
         return explain_file(argv[1]);
-    return help_usage_error("explain");
+    return help_usage_error(command);
 }

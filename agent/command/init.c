@@ -50,4 +50,7 @@ static enum usher_exit run(const struct settings *settings, const char *name)
     return command_end(name, result, &err);
 }
 
-enum usher_exit command_init(int argc, char *argv[]) { return command_run(SETTINGS_FOR_INIT, "init", argc, argv, run); }
+enum usher_exit command_init(const struct command *command, int argc, char *argv[])
+{
+    return command_run(command, argc, argv, run);
+}

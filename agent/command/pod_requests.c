@@ -39,9 +39,9 @@ static enum usher_exit request_leave(const struct settings *settings, const char
     return verdict.exit;
 }
 
-enum usher_exit command_leave(int argc, char *argv[])
+enum usher_exit command_leave(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_LEAVE, "leave", argc, argv, request_leave);
+    return command_run(command, argc, argv, request_leave);
 }
 
 /* `etcd-usher question`: prints the permit that this pod waits for, as one JSON line (usher/join/question.h). */
@@ -59,7 +59,7 @@ static enum usher_exit print_question(const struct settings *settings, const cha
     return state == TEXT_FILE_READ || state == TEXT_FILE_ABSENT ? USHER_EXIT_DONE : USHER_EXIT_FAILED;
 }
 
-enum usher_exit command_question(int argc, char *argv[])
+enum usher_exit command_question(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_LEAVE, "question", argc, argv, print_question);
+    return command_run(command, argc, argv, print_question);
 }

@@ -72,7 +72,7 @@ static enum usher_exit run(const struct settings *settings, const char *name)
     return result;
 }
 
-enum usher_exit command_preflight(int argc, char *argv[])
+enum usher_exit command_preflight(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_PREFLIGHT, "preflight", argc, argv, run);
+    return command_run(command, argc, argv, run);
 }

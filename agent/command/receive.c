@@ -75,14 +75,14 @@ static enum usher_exit receive(const struct arguments *arguments)
     return command_end("receive", is_done ? USHER_EXIT_DONE : err.exit, &err);
 }
 
-enum usher_exit command_receive(int argc, char *argv[])
+enum usher_exit command_receive(const struct command *command, int argc, char *argv[])
 {
     const char *key_file = getenv("USHER_DECRYPTION_KEY");
     struct arguments arguments = {.key_file = key_file != NULL ? key_file : ""};
     struct usher_error err = {.exit = USHER_EXIT_USAGE, .text = AGE_PRIVATE_KEY_REFUSAL};
 
     if (!read_arguments(argc, argv, &arguments) || isatty(STDIN_FILENO) == 1)
-        return help_usage_error("receive");
+        return help_usage_error(command);
     if (age_has_private_key(arguments.key_file) || (arguments.path != NULL && age_has_private_key(arguments.path)))
         return command_end("receive", err.exit, &err);
     command_harden();

@@ -146,8 +146,8 @@ static enum usher_exit run(const struct settings *settings, const char *name)
     return command_end(name, result, &err);
 }
 
-enum usher_exit command_sidecar(int argc, char *argv[])
+enum usher_exit command_sidecar(const struct command *command, int argc, char *argv[])
 {
     footprint_tune_heap();
-    return command_run(SETTINGS_FOR_SIDECAR, "sidecar", argc, argv, run);
+    return command_run(command, argc, argv, run);
 }

@@ -194,7 +194,7 @@ static enum usher_exit run(const struct settings *settings, const char *name)
     return err.text[0] != '\0' ? command_end(name, result, &err) : result;
 }
 
-enum usher_exit command_status(int argc, char *argv[])
+enum usher_exit command_status(const struct command *command, int argc, char *argv[])
 {
-    return command_run(SETTINGS_FOR_STATUS, "status", argc, argv, run);
+    return command_run(command, argc, argv, run);
 }

@@ -36,14 +36,15 @@ static void restore(int fd, int kept)
 }
 
 /* `arguments` are separated by spaces. `@` in them stands for the test's directory. */
-static enum usher_exit run(enum usher_exit (*command)(int, char **), const char *folder, const char *arguments)
+static enum usher_exit run(const char *name, const char *folder, const char *arguments)
 {
-    static char name[] = "command", admin_name[] = "remove-member", text[4096];
-    char *argv[16] = {command == command_admin ? admin_name : name};
+    static char text[4096];
+    const struct command *command = command_find(name);
+    char *argv[16] = {NULL};
     const char *out = scratch_path("%s/.out", folder), *err = scratch_path("%s/.err", folder), *rest = arguments;
-    int argc = 1, kept_out, kept_err;
+    int argc = 0, kept_out, kept_err;
     enum usher_exit result;
-    size_t used = 0;
+    size_t used = (size_t)snprintf(text, sizeof text, "%s ", name);
 
     for (; *rest != '\0'; rest++) {
         if (rest[0] == '@')
@@ -57,7 +58,7 @@ static enum usher_exit run(enum usher_exit (*command)(int, char **), const char 
     fflush(stdout);
     kept_out = redirect(STDOUT_FILENO, out);
     kept_err = redirect(STDERR_FILENO, err);
-    result = command(argc, argv);
+    result = command->run(command, argc, argv);
     fflush(stdout);
     restore(STDOUT_FILENO, kept_out);
     restore(STDERR_FILENO, kept_err);
@@ -69,29 +70,28 @@ static enum usher_exit run(enum usher_exit (*command)(int, char **), const char 
 static void errors_are_reported_with_a_remedy(void **state)
 {
     static const struct {
-        enum usher_exit (*command)(int, char **);
+        const char *command;
         const char *arguments;
         enum usher_exit exit;
         const char *message;
     } rows[] = {
-        {command_version, "x", USHER_EXIT_USAGE, "usage: etcd-usher version"},
-        {command_install, "", USHER_EXIT_USAGE, "usage: etcd-usher install [--wait] DIR"},
-        {command_install, "@/file", USHER_EXIT_FAILED, "/file is not a directory"},
-        {command_explain, "", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
-        {command_explain, "--reason", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
-        {command_explain, "@/none.json", USHER_EXIT_USAGE, "/none.json: no such file"},
-        {command_explain, "@", USHER_EXIT_USAGE, "is not a regular file"},
-        {command_explain, "@/file", USHER_EXIT_USAGE,
-         "/file: invalid facts file: '[' or '{' expected near 'no' (line 1)"},
-        {command_explain, "@/word.json", USHER_EXIT_USAGE, "unknown, none, ids, remains, torn, unreadable"},
-        {command_status, "--plan-dir=@", USHER_EXIT_FAILED, "--plan-dir"},
-        {command_leave, "--plan-dir=@", USHER_EXIT_FAILED, "/control.sock"},
-        {command_status, "--plan-dir", USHER_EXIT_USAGE, ": --plan-dir needs a value"},
-        {command_init, "--plan-dir=@ --data-dir=@", USHER_EXIT_USAGE, "--endpoints is missing"},
-        {command_admin, "", USHER_EXIT_USAGE, "MEMBER is missing"},
-        {command_admin, "--other-side vm-1", USHER_EXIT_USAGE, "--other-side cannot be combined"},
-        {command_admin, "vm-1 --set-record=here", USHER_EXIT_USAGE, "file:PATH with an absolute path"},
-        {command_sidecar, "--plan-dir=@ --data-dir=@ --peer-url=http://a:1 --listen=2383", USHER_EXIT_USAGE,
+        {"version", "x", USHER_EXIT_USAGE, "usage: etcd-usher version"},
+        {"install", "", USHER_EXIT_USAGE, "usage: etcd-usher install [--wait] DIR"},
+        {"install", "@/file", USHER_EXIT_FAILED, "/file is not a directory"},
+        {"explain", "", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
+        {"explain", "--reason", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
+        {"explain", "@/none.json", USHER_EXIT_USAGE, "/none.json: no such file"},
+        {"explain", "@", USHER_EXIT_USAGE, "is not a regular file"},
+        {"explain", "@/file", USHER_EXIT_USAGE, "/file: invalid facts file: '[' or '{' expected near 'no' (line 1)"},
+        {"explain", "@/word.json", USHER_EXIT_USAGE, "unknown, none, ids, remains, torn, unreadable"},
+        {"status", "--plan-dir=@", USHER_EXIT_FAILED, "--plan-dir"},
+        {"leave", "--plan-dir=@", USHER_EXIT_FAILED, "/control.sock"},
+        {"status", "--plan-dir", USHER_EXIT_USAGE, ": --plan-dir needs a value"},
+        {"init", "--plan-dir=@ --data-dir=@", USHER_EXIT_USAGE, "--endpoints is missing"},
+        {"remove-member", "", USHER_EXIT_USAGE, "MEMBER is missing"},
+        {"remove-member", "--other-side vm-1", USHER_EXIT_USAGE, "--other-side cannot be combined"},
+        {"remove-member", "vm-1 --set-record=here", USHER_EXIT_USAGE, "file:PATH with an absolute path"},
+        {"sidecar", "--plan-dir=@ --data-dir=@ --peer-url=http://a:1 --listen=2383", USHER_EXIT_USAGE,
          "--listen: '2383'"},
     };
 
@@ -110,18 +110,18 @@ static void facts_are_explained_from_a_file_and_a_pipe(void **state)
     int kept;
 
     scratch_write(path, "{\"version\": 1}", 14);
-    assert_int_equal(run(command_explain, *state, "@/facts.json"), USHER_EXIT_DONE);
+    assert_int_equal(run("explain", *state, "@/facts.json"), USHER_EXIT_DONE);
     assert_non_null(strstr(stdout_text, "decision: wait\nreason:   "));
     kept = dup(STDIN_FILENO);
     assert_non_null(freopen(path, "re", stdin));
-    assert_int_equal(run(command_explain, *state, "-"), USHER_EXIT_DONE);
+    assert_int_equal(run("explain", *state, "-"), USHER_EXIT_DONE);
     assert_non_null(strstr(stdout_text, "decision: wait\nreason:   "));
     restore(STDIN_FILENO, kept);
-    assert_int_equal(run(command_explain, *state, "voter-away"), USHER_EXIT_DONE);
+    assert_int_equal(run("explain", *state, "voter-away"), USHER_EXIT_DONE);
     assert_non_null(strstr(stdout_text, reason_sentence(REASON_VOTER_AWAY)));
     assert_non_null(strstr(stdout_text, reason_remedy(REASON_VOTER_AWAY)));
-    assert_int_equal(run(command_explain, *state, "145"), USHER_EXIT_DONE);
-    assert_int_equal(run(command_explain, *state, "--reasons"), USHER_EXIT_DONE);
+    assert_int_equal(run("explain", *state, "145"), USHER_EXIT_DONE);
+    assert_int_equal(run("explain", *state, "--reasons"), USHER_EXIT_DONE);
     assert_non_null(strstr(stdout_text, "| number | name |"));
 }
 
@@ -132,11 +132,11 @@ static void every_preflight_check_is_explained(void **state)
     size_t count = 0;
 
     for (; preflight_check_at(count, &check); count++)
-        if (check.sentence != NULL && (run(command_explain, *state, check.name) != USHER_EXIT_DONE ||
+        if (check.sentence != NULL && (run("explain", *state, check.name) != USHER_EXIT_DONE ||
                                        strstr(stdout_text, check.sentence) == NULL || strchr(stdout_text, '{') != NULL))
             fail_msg("%s: %s%s", check.name, stdout_text, stderr_text);
     assert_true(count >= 65);
-    assert_int_equal(run(command_explain, *state, "not-known"), USHER_EXIT_DONE); /* the last row of --reach */
+    assert_int_equal(run("explain", *state, "not-known"), USHER_EXIT_DONE); /* the last row of --reach */
 }
 
 int main(void)
