@@ -123,7 +123,7 @@ bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes, 
 
 enum { CHUNK_BYTES = 64 * 1024 };
 
-static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct volume_sink *sink,
+static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct snapshot_sink *sink,
                        struct deadline deadline, struct usher_error *err)
 {
     static char chunk[CHUNK_BYTES];
@@ -147,7 +147,7 @@ static bool copy_pages(int fd, uint64_t all_bytes, EVP_MD_CTX *sum, const struct
 }
 
 /* bbolt never overwrites the pages of its last commit, so the copy is consistent unless another commit intervenes. */
-static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_sink *sink, struct deadline deadline,
+static bool copy_all(int fd, EVP_MD_CTX *sum, const struct snapshot_sink *sink, struct deadline deadline,
                      struct usher_error *err)
 {
     struct bolt_meta before, after;
@@ -169,7 +169,7 @@ static bool copy_all(int fd, EVP_MD_CTX *sum, const struct volume_sink *sink, st
     return sink->take(sink->self, digest, digest_bytes, 0, err);
 }
 
-bool volume_copy(const char *data_dir, const struct volume_sink *sink, struct deadline deadline,
+bool volume_copy(const char *data_dir, const struct snapshot_sink *sink, struct deadline deadline,
                  struct usher_error *err)
 {
     EVP_MD_CTX *sum = EVP_MD_CTX_new();

@@ -72,7 +72,7 @@ static bool copy_volume(const struct restore_run *run, const char *path, struct 
                         struct usher_error *err)
 {
     struct atomic_file file = {.fd = -1, .directory = -1};
-    const struct volume_sink sink = {&file, atomic_file_take};
+    const struct snapshot_sink sink = {&file, atomic_file_take};
     bool is_copied = atomic_file_begin(&file, path, err) &&
                      volume_copy(run->admin->settings->data_dir, &sink, deadline, err) &&
                      atomic_file_commit(&file, err);

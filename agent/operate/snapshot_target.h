@@ -30,7 +30,7 @@ USHER_MUST_CHECK bool snapshot_target_open(struct snapshot_target *target, const
 /* Discards what was not kept. */
 void snapshot_target_close(struct snapshot_target *target);
 
-/* The `take` of struct snapshot_sink and struct volume_sink. */
+/* The `take` of a struct snapshot_sink. */
 bool snapshot_target_take(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err);
 /* Call once after the last piece. As bolt_stream_end(). */
 USHER_MUST_CHECK enum data_health snapshot_target_verify(struct snapshot_target *target, struct usher_error *err);

@@ -48,7 +48,7 @@ struct age_source {
 };
 
 /* Returns NULL if out of memory. What `source` points to is borrowed. */
-struct age_reader *age_reader_new(const struct age_source *source, struct unpack_sink sink);
+struct age_reader *age_reader_new(const struct age_source *source, struct byte_sink sink);
 USHER_MUST_CHECK bool age_reader_add(void *self, const void *piece, size_t bytes, struct usher_error *err);
 USHER_MUST_CHECK bool age_reader_end(struct age_reader *reader, struct usher_error *err);
 enum reason age_reader_failure(const struct age_reader *reader); /* as unpack_failure() */

@@ -12,7 +12,7 @@ enum age_phase { AGE_UNKNOWN = 0, AGE_NOT_ENCRYPTED, AGE_HEADER, AGE_PAYLOAD };
 
 struct age_reader {
     struct age_source source;
-    struct unpack_sink sink;
+    struct byte_sink sink;
     enum reason failure;
     enum age_phase phase;
     struct age_stream stream;
@@ -186,7 +186,7 @@ static bool detect(struct age_reader *reader, struct usher_error *err)
     return is_age || reader->sink.take(reader->sink.self, reader->input, reader->bytes, err);
 }
 
-struct age_reader *age_reader_new(const struct age_source *source, struct unpack_sink sink)
+struct age_reader *age_reader_new(const struct age_source *source, struct byte_sink sink)
 {
     struct age_reader *reader = calloc(1, sizeof *reader);
 

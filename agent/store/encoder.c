@@ -14,7 +14,7 @@ enum { GZIP_BITS = MAX_WBITS + 16, MEMORY_LEVEL = 8, HEADER_BYTES = 128 * (AGE_K
 
 struct encoder {
     z_stream deflater;
-    struct unpack_sink sink;
+    struct byte_sink sink;
     bool encrypts;
     struct age_stream stream;
     /* The extra byte proves that a full chunk is not the last. */
@@ -67,7 +67,7 @@ static bool begin_encryption(struct encoder *encoder, const char *recipients, st
 }
 
 /* The fastest level: etcd holds a read transaction for as long as a snapshot takes. */
-struct encoder *encoder_new(const char *recipients, struct unpack_sink sink, struct usher_error *err)
+struct encoder *encoder_new(const char *recipients, struct byte_sink sink, struct usher_error *err)
 {
     struct encoder *encoder = calloc(1, sizeof *encoder);
 

@@ -92,7 +92,7 @@ bool store_object_write(struct store *store, const char *folder, const char *nam
 static bool decode(struct store *store, const struct store_location *object, const struct age_source *source,
                    struct unpack *unpack, struct usher_error *err)
 {
-    struct age_reader *age = age_reader_new(source, (struct unpack_sink){unpack_add, unpack});
+    struct age_reader *age = age_reader_new(source, (struct byte_sink){unpack, unpack_add});
     const struct source_sink sink = {.name = source->label, .take = age_reader_add, .self = age};
     bool is_read, is_done;
 
@@ -110,7 +110,7 @@ static bool decode(struct store *store, const struct store_location *object, con
     return is_done;
 }
 
-bool store_object_read(struct store *store, const char *folder, const char *name, const struct object_reader *reader,
+bool store_object_read(struct store *store, const char *folder, const char *name, const struct byte_sink *sink,
                        const struct store_limits *limits, struct usher_error *err)
 {
     struct store_location parent, object;
@@ -123,7 +123,7 @@ bool store_object_read(struct store *store, const char *folder, const char *name
     if (!locate(store, folder, name, &parent, &object, err))
         return false;
     store_location_format(&object, label);
-    unpack = unpack_new(label, limits, (struct unpack_sink){reader->take, reader->self});
+    unpack = unpack_new(label, limits, *sink);
     if (unpack == NULL)
         return usher_error_set(err, "out of memory");
     unpack_expect_object(unpack);

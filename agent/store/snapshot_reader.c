@@ -54,9 +54,9 @@ bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, con
 {
     *reader = (struct snapshot_reader){
         .name = name, .result.reason = REASON_STORE_UNREADABLE, .file = {.fd = -1, .directory = -1}};
-    reader->unpack = unpack_new(name, limits, (struct unpack_sink){take_unpacked, reader});
+    reader->unpack = unpack_new(name, limits, (struct byte_sink){reader, take_unpacked});
     reader->age = age_reader_new(&(struct age_source){name, false, key_file, limits},
-                                 (struct unpack_sink){unpack_add, reader->unpack});
+                                 (struct byte_sink){reader->unpack, unpack_add});
     if (reader->unpack == NULL || reader->age == NULL)
         return usher_error_set(err, "out of memory");
     if (!store_read_key_input(key_file, limits, err))

@@ -114,7 +114,7 @@ bool store_begin_target(struct store *store, bool is_new_name, bool is_encoded, 
                           : !store_file_begin(store, is_encoded ? 0 : bytes, err))
         return false;
     if (is_encoded)
-        store->encoder = encoder_new(store->encoding.recipients, (struct unpack_sink){put, store}, err);
+        store->encoder = encoder_new(store->encoding.recipients, (struct byte_sink){store, put}, err);
     return !is_encoded || store->encoder != NULL;
 }
 

@@ -292,7 +292,7 @@ bool backup_read_segment(struct backup *backup, struct timeline_segment *segment
     struct store *store = backup->request.store;
     struct reading reading = {.sink = sink, .first = first, .last = last};
     const struct change_sink filter = {&reading, pass_change, pass_lease};
-    const struct object_reader reader = {&reading, parse_piece};
+    const struct byte_sink reader = {&reading, parse_piece};
     char folder[SEGMENT_NAME_BYTES], file[SEGMENT_NAME_BYTES];
     bool is_read;
 

@@ -31,7 +31,7 @@ struct unpack_member {
 struct unpack {
     const char *label;
     const struct store_limits *limits;
-    struct unpack_sink sink;
+    struct byte_sink sink;
     enum reason failure;
     const struct format *format; /* of the input; NULL until its head is complete */
     const struct format *nested; /* of a member that is packed again */
@@ -402,7 +402,7 @@ static bool read_window(struct unpack *unpack, struct usher_error *err)
     return step != STEP_FAILED;
 }
 
-struct unpack *unpack_new(const char *label, const struct store_limits *limits, struct unpack_sink sink)
+struct unpack *unpack_new(const char *label, const struct store_limits *limits, struct byte_sink sink)
 {
     struct unpack *unpack = calloc(1, sizeof *unpack);
 

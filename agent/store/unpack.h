@@ -3,16 +3,12 @@
 #pragma once
 
 #include "usher/store/store.h"
+#include "usher/util/byte_sink.h"
 
 struct unpack;
 
-struct unpack_sink {
-    bool (*take)(void *self, const void *piece, size_t bytes, struct usher_error *err);
-    void *self;
-};
-
 /* Returns NULL if out of memory. `label` names the source in messages; it and `limits` are borrowed. */
-struct unpack *unpack_new(const char *label, const struct store_limits *limits, struct unpack_sink sink);
+struct unpack *unpack_new(const char *label, const struct store_limits *limits, struct byte_sink sink);
 /* Call before the first piece if the input is not a snapshot. It must then be gzip, and may have any content. */
 void unpack_expect_object(struct unpack *unpack);
 USHER_MUST_CHECK bool unpack_add(void *self, const void *piece, size_t bytes, struct usher_error *err);

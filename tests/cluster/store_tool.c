@@ -88,7 +88,7 @@ static bool append(void *self, const void *piece, size_t bytes, struct usher_err
 static bool get_object(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err)
 {
     const struct objects *objects = self;
-    const struct object_reader reader = {objects->to, append};
+    const struct byte_sink reader = {objects->to, append};
 
     printf("%s%s\n", name, is_folder ? "/" : "");
     return is_folder || bytes == 0 || store_object_read(objects->store, objects->folder, name, &reader, &limits, err);

@@ -25,7 +25,7 @@ static void feed_file(const char *bytes, size_t length)
     const struct store_limits limits = {.deadline = deadline_never()};
     const struct age_source source = {"input", false, USHER_TESTS_DIR "/fuzz/corpus/age-keys/private", &limits};
     struct received received = {0};
-    struct age_reader *reader = age_reader_new(&source, (struct unpack_sink){receive, &received});
+    struct age_reader *reader = age_reader_new(&source, (struct byte_sink){&received, receive});
     size_t piece_bytes = length % 29 + 1;
     bool is_good = true;
 

@@ -274,7 +274,7 @@ static int64_t unpack_in_pieces(const char *bytes, size_t length, size_t piece_b
 {
     const struct store_limits limits = {.deadline = deadline_never()};
     uLong crc = 0;
-    struct unpack *unpack = unpack_new("input", &limits, (struct unpack_sink){add_unpacked, &crc});
+    struct unpack *unpack = unpack_new("input", &limits, (struct byte_sink){&crc, add_unpacked});
     bool is_good = true;
 
     fuzz_require(unpack != NULL, "there is memory");

@@ -3,6 +3,7 @@
 
 #include "usher/core/join/join_facts.h"
 #include "usher/settings/settings.h"
+#include "usher/util/byte_sink.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
@@ -28,14 +29,7 @@ USHER_MUST_CHECK bool snapshot_file_discard_tried(const char *data_dir, const ch
 USHER_MUST_CHECK bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes,
                                                   struct usher_error *err);
 
-struct volume_sink {
-    void *self;
-    /* Receives the next chunk; `left_bytes` of the database remain. The last chunk is the SHA-256 of all earlier ones.
-     * To abort, set err and return false. */
-    bool (*take)(void *self, const void *chunk, size_t bytes, uint64_t left_bytes, struct usher_error *err);
-};
-
 /* Copies the database into the format of `etcdctl snapshot save`. etcd may be running as long as it does not write, as
  * without a quorum. Returns false, and delivers no checksum, if the database is corrupt or changed during the copy. */
-USHER_MUST_CHECK bool volume_copy(const char *data_dir, const struct volume_sink *sink, struct deadline deadline,
+USHER_MUST_CHECK bool volume_copy(const char *data_dir, const struct snapshot_sink *sink, struct deadline deadline,
                                   struct usher_error *err);

@@ -4,15 +4,9 @@
 #include "usher/core/cluster/alarms.h"
 #include "usher/core/cluster/etcd_answer.h"
 #include "usher/util/bounded_text.h"
+#include "usher/util/byte_sink.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
-
-/* Receives a snapshot as it is streamed. */
-struct snapshot_sink {
-    void *self;
-    /* Receives the next chunk; `left_bytes` of the database remain. Returns false and sets err to abort. */
-    bool (*take)(void *self, const void *piece, size_t bytes, uint64_t left_bytes, struct usher_error *err);
-};
 
 /* A member's raw HTTP response. */
 struct plain_response {

@@ -3,12 +3,7 @@
 #pragma once
 
 #include "usher/store/store.h"
-
-/* Receives the next piece of an object's decoded content. To abort, it sets err and returns false. */
-struct object_reader {
-    void *self;
-    bool (*take)(void *self, const void *piece, size_t bytes, struct usher_error *err);
-};
+#include "usher/util/byte_sink.h"
 
 /* `name` includes its suffix, and is valid during the call. To abort, `visit` sets err and returns false. */
 struct object_visitor {
@@ -27,7 +22,7 @@ USHER_MUST_CHECK bool store_object_write(struct store *store, const char *folder
 /* Decrypts and unpacks an object. Its checksum comes last, so discard what was delivered if the call fails.
  * After a failure, store_result() has the reason. */
 USHER_MUST_CHECK bool store_object_read(struct store *store, const char *folder, const char *name,
-                                        const struct object_reader *reader, const struct store_limits *limits,
+                                        const struct byte_sink *sink, const struct store_limits *limits,
                                         struct usher_error *err);
 /* Visits the items directly in `folder` ("" = the location itself), in no particular order. An absent one is empty. */
 USHER_MUST_CHECK bool store_object_list(struct store *store, const char *folder, const struct object_visitor *visitor,
