@@ -1,8 +1,6 @@
 /* Makes the plan of `etcd-usher undelete`, and writes it to etcd, one batch of keys at a time. */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,6 +8,7 @@
 #include "undelete_parts.h"
 #include "usher/util/atomic_file.h"
 #include "usher/util/json_fields.h"
+#include "usher/util/temporary_file.h"
 
 enum { BATCH_BYTES = 512 * 1024 };
 
@@ -212,7 +211,6 @@ static bool add(struct undelete *run, struct undelete_key key, const void *name,
 /* --- The plan --- */
 bool undelete_plan_begin(struct undelete *run, struct usher_error *err)
 {
-    char path[PATH_BYTES + sizeof "/" ATOMIC_FILE_TEMP_PREFIX "XXXXXX"];
     int fd;
 
     memset(run->planned, 0, sizeof run->planned);
@@ -222,10 +220,8 @@ bool undelete_plan_begin(struct undelete *run, struct usher_error *err)
     bounded_text_init(&run->batch_bytes, UNDELETE_BUFFER_BYTES);
     if (run->plan != NULL)
         (void)fclose(run->plan);
-    signal(SIGXFSZ, SIG_IGN);
-    snprintf(path, sizeof path, "%s/" ATOMIC_FILE_TEMP_PREFIX "XXXXXX", run->directory);
-    fd = mkostemp(path, O_CLOEXEC);
-    run->plan = fd >= 0 && unlink(path) == 0 ? fdopen(fd, "w+") : NULL;
+    fd = temporary_file_open(run->directory);
+    run->plan = fd >= 0 ? fdopen(fd, "w+") : NULL;
     if (run->plan != NULL)
         return true;
     fail_with_file(run, err);

@@ -1,7 +1,6 @@
 #include "import_memory.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <linux/magic.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "usher/util/atomic_file.h"
 #include "usher/util/log.h"
 #include "usher/util/memory_limit.h"
+#include "usher/util/temporary_file.h"
 #include "usher/util/text_file.h"
 
 enum {
@@ -122,7 +122,7 @@ static int open_on_disk(const char *directory)
 
     if (directory == NULL || statfs(directory, &volume) != 0 || volume.f_type == TMPFS_MAGIC)
         return -1;
-    return open(directory, O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600);
+    return temporary_file_open(directory);
 }
 
 /* In the agent's container, only the data volume is a writable disk. */

@@ -1,9 +1,7 @@
 /* Writes segments to a file, because one revision can be larger than the agent's memory. The file is never synced, and
  * is usually overwritten or emptied before the kernel writes it to the disk. */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
@@ -13,6 +11,7 @@
 #include "usher/store/location.h"
 #include "usher/store/segment.h"
 #include "usher/util/atomic_file.h"
+#include "usher/util/temporary_file.h"
 
 enum { WIRE_VARINT = 0, WIRE_BYTES = 2, KEY_VALUE_KEY = 1, KEY_VALUE_MOD_REVISION = 3 };
 
@@ -24,26 +23,11 @@ struct segment_writer {
     int64_t time_ms;
 };
 
-static int open_unnamed(const char *directory)
-{
-    char path[4096];
-    int fd = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-
-    if (fd >= 0)
-        return fd;
-    snprintf(path, sizeof path, "%s/" ATOMIC_FILE_TEMP_PREFIX "XXXXXX", directory);
-    fd = mkostemp(path, O_CLOEXEC); /* NFS has no O_TMPFILE */
-    if (fd >= 0)
-        (void)unlink(path);
-    return fd;
-}
-
 struct segment_writer *segment_writer_new(struct cluster_id cluster, const char *directory, struct usher_error *err)
 {
     struct segment_writer *writer = calloc(1, sizeof *writer);
-    int fd = writer != NULL ? open_unnamed(directory) : -1;
+    int fd = writer != NULL ? temporary_file_open(directory) : -1;
 
-    signal(SIGXFSZ, SIG_IGN);
     if (fd >= 0 && (writer->file = fdopen(fd, "w")) != NULL) {
         writer->cluster = cluster;
         return writer;
