@@ -7,7 +7,7 @@
 
 enum { MEASURE_EVERY_MS = 10 * 60 * 1000 };
 
-struct memory {
+struct archives_memory {
     struct timespec modified; /* of the data directory, at the last measurement */
     int64_t measure_at_ms;
     struct archive_usage usage;
@@ -15,7 +15,7 @@ struct memory {
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct archives_memory *memory = own;
     const struct settings *settings = iteration->usher->settings;
     int64_t now_ms = iteration_now_ms(iteration);
     struct usher_error err = {0};
@@ -23,13 +23,13 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct stat directory;
 
     if (stat(settings->data_dir, &directory) != 0) {
-        *memory = (struct memory){0};
+        *memory = (struct archives_memory){0};
         return;
     }
     if (now_ms < memory->measure_at_ms && directory.st_mtim.tv_sec == memory->modified.tv_sec &&
         directory.st_mtim.tv_nsec == memory->modified.tv_nsec)
         return;
-    *memory = (struct memory){.modified = directory.st_mtim, .measure_at_ms = now_ms + MEASURE_EVERY_MS};
+    *memory = (struct archives_memory){.modified = directory.st_mtim, .measure_at_ms = now_ms + MEASURE_EVERY_MS};
     if (!archive_list_read(settings->data_dir, settings->wal_dir, &list, &err)) {
         log_failure(LOG_LEVEL_WARN, &err, "cannot measure the size of the archives (old data directories)");
         return;
@@ -40,8 +40,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct archives_memory *memory = own;
     out->status.archives = memory->usage;
 }
 
-const struct sidecar_task task_archives = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_archives = {run_iteration, report, sizeof(struct archives_memory)};

@@ -6,7 +6,7 @@
 
 enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
 
-struct memory {
+struct auth_memory {
     int64_t check_at_ms;
     enum tri is_enabled;     /* the last known state */
     enum auth_action action; /* the one that `warning` explains */
@@ -57,7 +57,7 @@ static void end_wait(const struct iteration *iteration, const struct auth_facts 
         log_failure(LOG_LEVEL_DEBUG, &err, "cannot update the set record, will retry");
 }
 
-static void warn(struct memory *memory, const struct usher *usher, const struct usher_error *problem)
+static void warn(struct auth_memory *memory, const struct usher *usher, const struct usher_error *problem)
 {
     struct message *warning = &memory->warning;
 
@@ -85,7 +85,7 @@ static void warn(struct memory *memory, const struct usher *usher, const struct 
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct auth_memory *memory = own;
     const struct usher *usher = iteration->usher;
     int64_t now_ms = iteration_now_ms(iteration);
     struct usher_error problem = {0};
@@ -123,10 +123,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct auth_memory *memory = own;
 
     out->status.auth_is_enabled = memory->is_enabled;
     out->auth_warning = &memory->warning;
 }
 
-const struct sidecar_task task_auth = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_auth = {run_iteration, report, sizeof(struct auth_memory)};

@@ -22,7 +22,7 @@ enum { CHECK_EVERY_MS = 10 * 60 * 1000, CHECK_SOON_MS = 2000, STAT_EVERY_MS = 20
 enum { SILENT_AFTER_MS = 5000, ASK_MS = 750 };
 enum kind { KIND_SERVER = 0, KIND_PEER, KIND_AGENT, KINDS };
 
-struct memory {
+struct certificates_memory {
     int64_t check_at_ms, interval_ms, stat_at_ms;
     uint64_t stamp; /* of the agent's files */
     bool etcd_was_down;
@@ -35,7 +35,7 @@ struct memory {
     struct message distrust; /* empty unless etcd distrusts its own peer certificate */
 };
 
-static void describe_expiry(struct memory *memory, const struct settings *settings, enum kind kind)
+static void describe_expiry(struct certificates_memory *memory, const struct settings *settings, enum kind kind)
 {
     static const char *const labels[KINDS] = {"etcd's server certificate", "etcd's peer certificate",
                                               "a certificate that the agent uses"};
@@ -54,7 +54,7 @@ static void describe_expiry(struct memory *memory, const struct settings *settin
 }
 
 /* A short-lived certificate can be due before a long-lived one that expires earlier is. */
-static void judge_expiry(struct memory *memory, const struct iteration *iteration)
+static void judge_expiry(struct certificates_memory *memory, const struct iteration *iteration)
 {
     int64_t now_s = (int64_t)time(NULL), due_s = 0;
 
@@ -78,7 +78,7 @@ static void judge_expiry(struct memory *memory, const struct iteration *iteratio
     usher_warn(iteration->usher, REASON_CERTIFICATE_ENDS, "CertificateEnds", &memory->warning);
 }
 
-static void judge_trust(struct memory *memory, const struct usher *usher, enum tri is_untrusted)
+static void judge_trust(struct certificates_memory *memory, const struct usher *usher, enum tri is_untrusted)
 {
     bool was_untrusted = memory->is_untrusted == TRI_YES;
 
@@ -94,7 +94,7 @@ static void judge_trust(struct memory *memory, const struct usher *usher, enum t
 }
 
 /* Without a response, what etcd last served is the best that is known. Returns true if there was a certificate. */
-static bool read_served(struct memory *memory, const struct usher *usher, enum kind kind, const char *url,
+static bool read_served(struct certificates_memory *memory, const struct usher *usher, enum kind kind, const char *url,
                         const char *authority_or_null)
 {
     struct certificate_times chain =
@@ -127,7 +127,7 @@ enum tri certificates_distrust_own(const struct iteration *iteration)
     return chain.until_s == 0 ? TRI_UNKNOWN : chain.is_untrusted ? TRI_YES : TRI_NO;
 }
 
-static void read_chains(struct memory *memory, const struct iteration *iteration)
+static void read_chains(struct certificates_memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     const struct settings *settings = usher->settings;
@@ -146,13 +146,13 @@ static void read_chains(struct memory *memory, const struct iteration *iteration
                                                              : TRI_NO);
 }
 
-static void check_soon(struct memory *memory)
+static void check_soon(struct certificates_memory *memory)
 {
     memory->check_at_ms = 0;
     memory->interval_ms = CHECK_SOON_MS;
 }
 
-static void watch_changes(struct memory *memory, const struct iteration *iteration)
+static void watch_changes(struct certificates_memory *memory, const struct iteration *iteration)
 {
     const struct tls_settings *tls = &iteration->usher->settings->tls;
     uint64_t stamp;
@@ -179,7 +179,7 @@ static bool has_had_time_to_start(const struct iteration *iteration)
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct certificates_memory *memory = own;
 
     watch_changes(memory, iteration);
     if (has_had_time_to_start(iteration) && iteration_now_ms(iteration) >= memory->check_at_ms) {
@@ -194,7 +194,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct certificates_memory *memory = own;
 
     out->status.certificate_until_s = memory->until_s;
     out->status.certificate_is_due = memory->warning.text[0] != '\0';
@@ -203,4 +203,4 @@ static void report(const void *own, struct report *out)
     out->peer_certificate_warning = &memory->distrust;
 }
 
-const struct sidecar_task task_certificates = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_certificates = {run_iteration, report, sizeof(struct certificates_memory)};

@@ -3,7 +3,7 @@
 
 #include "usher/sidecar/task.h"
 
-struct memory {
+struct clusters_memory {
     bool may_bootstrap_again;
 };
 
@@ -20,7 +20,7 @@ static bool may_bootstrap_again(const struct iteration *iteration)
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct clusters_memory *memory = own;
     bool was_reported = memory->may_bootstrap_again;
     struct message message;
 
@@ -35,8 +35,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct clusters_memory *memory = own;
     out->may_bootstrap_again = memory->may_bootstrap_again;
 }
 
-const struct sidecar_task task_clusters = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_clusters = {run_iteration, report, sizeof(struct clusters_memory)};

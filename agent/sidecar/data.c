@@ -10,7 +10,7 @@
 #include "usher/join/question.h"
 #include "usher/sidecar/task.h"
 
-struct memory {
+struct data_memory {
     bool is_down; /* etcd should be running, but does not serve */
     int64_t again_at_ms;
     enum data_health health; /* as read during this outage */
@@ -23,7 +23,7 @@ struct memory {
 /* The kubelet's first restarts take seconds. An etcd that replays a long WAL holds its lock, and is not down. */
 enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_SPACE_BYTES = 64 * 1000 * 1000 };
 
-static bool is_down(struct memory *memory, const struct iteration *iteration)
+static bool is_down(struct data_memory *memory, const struct iteration *iteration)
 {
     int64_t now_ms = iteration_now_ms(iteration);
     bool should_run = iteration->plan == PLAN_START && iteration->usher->facts.wal.state == WAL_IDS &&
@@ -46,7 +46,7 @@ static bool is_down(struct memory *memory, const struct iteration *iteration)
 }
 
 /* Describes the damage. Otherwise quotes etcd's log, and adds low disk space, which etcd may not have mentioned. */
-static void describe(const struct memory *memory, const struct usher *usher, struct message *message)
+static void describe(const struct data_memory *memory, const struct usher *usher, struct message *message)
 {
     if (memory->health == DATA_DAMAGED) {
         message_seen(message, "%.400s", memory->damage.text);
@@ -60,7 +60,7 @@ static void describe(const struct memory *memory, const struct usher *usher, str
         message_seen(message, "no output was captured; see etcd's log");
 }
 
-static void report_decision(struct memory *memory, const struct iteration *iteration,
+static void report_decision(struct data_memory *memory, const struct iteration *iteration,
                             const struct join_decision *decision, const char log_tail[EXIT_LOG_BYTES])
 {
     bool is_repeated = memory->reported == decision->reason && strcmp(memory->log_tail, log_tail) == 0;
@@ -81,7 +81,7 @@ static void report_decision(struct memory *memory, const struct iteration *itera
     usher_event(iteration->usher, true, "EtcdDoesNotComeUp", &message);
 }
 
-static void apply_decision(struct memory *memory, const struct iteration *iteration,
+static void apply_decision(struct data_memory *memory, const struct iteration *iteration,
                            const struct join_decision *decision)
 {
     struct usher_error err = {0};
@@ -97,7 +97,7 @@ static void apply_decision(struct memory *memory, const struct iteration *iterat
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct data_memory *memory = own;
     struct usher *usher = iteration->usher;
     struct join_decision decision;
     char log_tail[EXIT_LOG_BYTES];
@@ -132,4 +132,4 @@ static void run_iteration(void *own, const struct iteration *iteration)
         apply_decision(memory, iteration, &decision);
 }
 
-const struct sidecar_task task_data = {run_iteration, NULL, sizeof(struct memory)};
+const struct sidecar_task task_data = {run_iteration, NULL, sizeof(struct data_memory)};

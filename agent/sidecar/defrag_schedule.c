@@ -168,7 +168,7 @@ static bool no_space_handle(struct no_space_memory *memory, const struct iterati
 /* --- the schedule --- */
 enum { POLL_AGAIN_MS = 60 * 1000, LIMIT_MS = 2 * 60 * 60 * 1000 };
 
-struct memory {
+struct defrag_schedule_memory {
     int64_t leads_since_ms; /* 0 = our member is not the leader */
     int64_t began_at_ms;    /* start of the last defragmentation; 0 = none */
     int64_t again_at_ms;
@@ -184,7 +184,7 @@ static int minute_of_day(void)
     return gmtime_r(&now, &utc) == NULL ? -1 : utc.tm_hour * 60 + utc.tm_min;
 }
 
-static void check_result(struct memory *memory, const struct iteration *iteration)
+static void check_result(struct defrag_schedule_memory *memory, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
@@ -202,7 +202,7 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
     usher_event(iteration->usher, true, "ShrinkFailed", &err.message);
 }
 
-static void begin(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void begin(struct defrag_schedule_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
@@ -215,7 +215,7 @@ static void begin(struct memory *memory, const struct iteration *iteration, int6
         log_failure(LOG_LEVEL_WARN, &err, "defragmentation failed to start");
 }
 
-static bool is_due_by_schedule(struct memory *memory, const struct iteration *iteration,
+static bool is_due_by_schedule(struct defrag_schedule_memory *memory, const struct iteration *iteration,
                                const struct defrag_schedule_facts *known)
 {
     struct defrag_schedule_facts facts = *known;
@@ -230,7 +230,7 @@ static bool is_due_by_schedule(struct memory *memory, const struct iteration *it
     return defrag_schedule_should_start(&facts);
 }
 
-static bool is_due_by_alarm(struct memory *memory, const struct iteration *iteration,
+static bool is_due_by_alarm(struct defrag_schedule_memory *memory, const struct iteration *iteration,
                             const struct defrag_schedule_facts *facts, int64_t now_ms)
 {
     struct cluster_facts cluster;
@@ -248,7 +248,7 @@ static bool is_due_by_alarm(struct memory *memory, const struct iteration *itera
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct defrag_schedule_memory *memory = own;
     const struct settings *settings = iteration->usher->settings;
     int64_t now_ms = iteration_now_ms(iteration);
     bool leads = iteration->own.has_quorum && iteration_is_listed(iteration) && iteration_is_leader(iteration);
@@ -268,8 +268,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct defrag_schedule_memory *memory = own;
     out->database_is_full = &memory->no_space.warning;
 }
 
-const struct sidecar_task task_defrag_schedule = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_defrag_schedule = {run_iteration, report, sizeof(struct defrag_schedule_memory)};

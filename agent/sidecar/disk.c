@@ -14,7 +14,7 @@ enum { READ_MS = 500, SURVEY_EVERY_MS = 2 * DISK_WINDOW_MS, TRANSFER_MS = 3000, 
 /* A leader that stalls causes one last entry. Its agent needs two windows and two election timeouts to report that. */
 enum { SURVEY_AFTER_WRITE_MS = 3 * SURVEY_EVERY_MS, SURVEY_AFTER_ELECTIONS = 2 };
 
-struct memory {
+struct disk_memory {
     struct disk_watch watch;
     struct member_disks others;
     int64_t others_fsync_us;
@@ -70,7 +70,7 @@ static void describe_stalled(struct message *message, const struct disk_watch *w
                  (long long)(now_ms - (is_wal ? watch->fsync_at_ms : watch->commit_at_ms)) / 1000);
 }
 
-static void report_verdict(struct memory *memory, const struct iteration *iteration)
+static void report_verdict(struct disk_memory *memory, const struct iteration *iteration)
 {
     enum disk_state state = memory->watch.report.state, before = memory->reported;
 
@@ -98,7 +98,7 @@ static bool has_exited(const struct iteration *iteration)
 }
 
 /* Returns true if it has read the metrics. */
-static bool judge_own(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static bool judge_own(struct disk_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     uint64_t raft_index = iteration->own.answered ? iteration->usher->view.endpoints[0].raft_index : 0;
     bool is_stalled = memory->watch.report.state == DISK_STALLED;
@@ -135,7 +135,7 @@ static bool knows_a_problem(const struct member_disks *disks)
     return false;
 }
 
-static void survey_others(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void survey_others(struct disk_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct member_list *list = &iteration->usher->view.list;
     struct agent_report reports[MEMBERS_MAX];
@@ -152,7 +152,7 @@ static void survey_others(struct memory *memory, const struct iteration *iterati
     }
 }
 
-static struct disk_report own_report(const struct memory *memory, int64_t now_ms)
+static struct disk_report own_report(const struct disk_memory *memory, int64_t now_ms)
 {
     struct disk_report own = memory->watch.report;
 
@@ -171,7 +171,7 @@ static bool all_have_reported(const struct member_disks *disks)
 }
 
 /* A failed attempt pauses too: its outcome may be unknown. */
-static void pass_leadership(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void pass_leadership(struct disk_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
     const struct disk_report ours = own_report(memory, now_ms);
@@ -206,7 +206,7 @@ static void pass_leadership(struct memory *memory, const struct iteration *itera
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct disk_memory *memory = own;
     int64_t now_ms = iteration_now_ms(iteration);
     bool has_read = judge_own(memory, iteration, now_ms);
 
@@ -221,14 +221,14 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct disk_memory *memory = own;
 
     out->status.disk = memory->published;
     out->disk_warning = &memory->warning;
     out->other_disks = &memory->others;
 }
 
-const struct sidecar_task task_disk = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_disk = {run_iteration, report, sizeof(struct disk_memory)};
 
 /* A learner is promoted before a window has passed, so it is judged by what its start has written. */
 void disk_warn_before_promotion(const struct iteration *iteration)

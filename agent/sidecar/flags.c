@@ -6,7 +6,7 @@
 
 enum { ASK_MS = 1000, TRIES = 5, AGAIN_MS = 2000, DIFFERENCES_BYTES = 1024 };
 
-struct memory {
+struct flags_memory {
     bool has_joined; /* this sidecar has seen our member as a learner */
     unsigned tries;
     int64_t again_at_ms;
@@ -67,7 +67,7 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct flags_memory *memory = own;
     struct member_settings *flags;
 
     memory->has_joined |= iteration->membership == MEMBERSHIP_LEARNER;
@@ -81,4 +81,4 @@ static void run_iteration(void *own, const struct iteration *iteration)
     free(flags);
 }
 
-const struct sidecar_task task_flags = {run_iteration, NULL, sizeof(struct memory)};
+const struct sidecar_task task_flags = {run_iteration, NULL, sizeof(struct flags_memory)};

@@ -70,7 +70,7 @@ bool grace_stop_is_over(const struct iteration *iteration, int64_t now_ms)
 }
 
 /* --- the task that reads the pod's grace period --- */
-struct memory {
+struct grace_memory {
     bool is_known;
     int64_t again_at_ms;
 };
@@ -79,7 +79,7 @@ struct memory {
  * termination, if the Kubernetes API responds then. */
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct grace_memory *memory = own;
     const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct pod_facts pod = {0};
@@ -95,4 +95,4 @@ static void run_iteration(void *own, const struct iteration *iteration)
         iteration_limit_leave(iteration, grace_for_leaving_ms(pod.grace_ms));
 }
 
-const struct sidecar_task task_grace = {run_iteration, NULL, sizeof(struct memory)};
+const struct sidecar_task task_grace = {run_iteration, NULL, sizeof(struct grace_memory)};

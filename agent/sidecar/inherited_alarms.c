@@ -14,7 +14,7 @@
 
 enum { CALL_MS = 1000, CONFIRM_MS = 10, MARKER_PATH_BYTES = PATH_BYTES + 32 };
 
-struct memory {
+struct inherited_alarms_memory {
     bool marker_was_read, has_marker, is_pending, is_done, has_warned;
 };
 
@@ -34,7 +34,7 @@ static bool marker_names_our_cluster(const struct iteration *iteration)
            strcmp(bounded_text_c(&text), hex) == 0;
 }
 
-static void warn_once(struct memory *memory, const char *problem)
+static void warn_once(struct inherited_alarms_memory *memory, const char *problem)
 {
     struct message message;
 
@@ -46,7 +46,7 @@ static void warn_once(struct memory *memory, const char *problem)
     log_message(LOG_LEVEL_WARN, reason_name(REASON_ALARMS_INHERITED), &message);
 }
 
-static void write_marker(struct memory *memory, const struct iteration *iteration)
+static void write_marker(struct inherited_alarms_memory *memory, const struct iteration *iteration)
 {
     char path[MARKER_PATH_BYTES], hex[ID_TEXT_BYTES];
     struct usher_error err = {0};
@@ -59,7 +59,7 @@ static void write_marker(struct memory *memory, const struct iteration *iteratio
         warn_once(memory, err.text);
 }
 
-static void finish(struct memory *memory, const struct iteration *iteration)
+static void finish(struct inherited_alarms_memory *memory, const struct iteration *iteration)
 {
     char path[MARKER_PATH_BYTES];
     struct usher_error err = {0};
@@ -91,7 +91,8 @@ static bool select_inherited(const struct iteration *iteration, struct alarm_lis
     return is_read;
 }
 
-static void disarm_all(struct memory *memory, const struct iteration *iteration, const struct alarm_list *list)
+static void disarm_all(struct inherited_alarms_memory *memory, const struct iteration *iteration,
+                       const struct alarm_list *list)
 {
     const struct usher *usher = iteration->usher;
     char hex[ID_TEXT_BYTES];
@@ -116,7 +117,7 @@ static void disarm_all(struct memory *memory, const struct iteration *iteration,
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct inherited_alarms_memory *memory = own;
     const struct usher *usher = iteration->usher;
     struct alarm_list list;
 
@@ -142,8 +143,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct inherited_alarms_memory *memory = own;
     out->may_have_inherited_alarms = memory->is_pending;
 }
 
-const struct sidecar_task task_inherited_alarms = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_inherited_alarms = {run_iteration, report, sizeof(struct inherited_alarms_memory)};

@@ -6,7 +6,7 @@
 
 enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };
 
-struct memory {
+struct last_data_memory {
     int64_t again_at_ms;
     bool is_intact; /* the database's pages were found intact during this outage */
     struct voters voters;
@@ -15,7 +15,7 @@ struct memory {
 };
 
 /* A damaged database must not be chosen, nor count as a surviving volume. Reads all pages until they pass once. */
-static bool has_intact_database(struct memory *memory, const char *data_dir)
+static bool has_intact_database(struct last_data_memory *memory, const char *data_dir)
 {
     struct usher_error err = {0};
 
@@ -26,7 +26,7 @@ static bool has_intact_database(struct memory *memory, const char *data_dir)
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct last_data_memory *memory = own;
     const struct usher *usher = iteration->usher;
 
     if (usher->facts.wal.state != WAL_IDS || iteration_without_quorum_ms(iteration) < LAST_DATA_AFTER_MS) {
@@ -49,8 +49,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct last_data_memory *memory = own;
     out->status.last_data = memory->data;
 }
 
-const struct sidecar_task task_last_data = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_last_data = {run_iteration, report, sizeof(struct last_data_memory)};

@@ -6,7 +6,7 @@
 
 enum { ASK_MS = 1000, TRANSFER_MS = 3000, ASK_AGAIN_MS = 15 * 1000 };
 
-struct memory {
+struct leader_site_memory {
     struct member_id leader; /* as last seen */
     uint64_t raft_term;
     int64_t since_ms; /* since when this leader and term have lasted */
@@ -21,7 +21,7 @@ static bool can_lead(const struct iteration *iteration)
            iteration_is_listed(iteration) && !iteration->is_stopping && !iteration->state.pod_is_terminating;
 }
 
-static void watch(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void watch(struct leader_site_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     if (member_id_equals(memory->leader, iteration->own.leader) && memory->raft_term == iteration->own.raft_term)
         return;
@@ -31,7 +31,8 @@ static void watch(struct memory *memory, const struct iteration *iteration, int6
     memory->is_settled = memory->is_warned = false;
 }
 
-static enum leader_site_verdict decide(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static enum leader_site_verdict decide(const struct leader_site_memory *memory, const struct iteration *iteration,
+                                       int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
     struct cluster_facts seen = iteration_poll_all(iteration);
@@ -59,7 +60,7 @@ static void transfer_to_us(const struct iteration *iteration, struct member_id l
         log_warn("the leadership transfer to this member failed: %s", answer.message);
 }
 
-static void warn_once(struct memory *memory)
+static void warn_once(struct leader_site_memory *memory)
 {
     struct message message;
 
@@ -75,7 +76,7 @@ static void warn_once(struct memory *memory)
 /* Pauses after every attempt, even a successful one: a site that keeps losing the leadership should not have it. */
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct leader_site_memory *memory = own;
     int64_t now_ms = iteration_now_ms(iteration);
     enum leader_site_verdict verdict;
 
@@ -96,4 +97,4 @@ static void run_iteration(void *own, const struct iteration *iteration)
         transfer_to_us(iteration, memory->leader);
 }
 
-const struct sidecar_task task_leader_site = {run_iteration, NULL, sizeof(struct memory)};
+const struct sidecar_task task_leader_site = {run_iteration, NULL, sizeof(struct leader_site_memory)};

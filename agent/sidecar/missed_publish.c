@@ -8,7 +8,7 @@
 
 enum { ANSWER_MS = 200, WATCH_MS = 2000 };
 
-struct memory {
+struct missed_publish_memory {
     int64_t watch_until_ms; /* 0 = etcd has not been seen yet */
 };
 
@@ -24,7 +24,8 @@ static bool is_still_unresponsive(const struct iteration *iteration)
 }
 
 /* A small database arrives within moments, so the first iteration waits for it. Later iterations check once. */
-static bool needs_restart(struct memory *memory, const struct iteration *iteration, struct missed_publish_facts facts)
+static bool needs_restart(struct missed_publish_memory *memory, const struct iteration *iteration,
+                          struct missed_publish_facts facts)
 {
     const char *data_dir = iteration->usher->settings->data_dir;
     struct database_facts database;
@@ -67,4 +68,4 @@ static void run_iteration(void *memory, const struct iteration *iteration)
                  "own publish entry");
 }
 
-const struct sidecar_task task_missed_publish = {run_iteration, NULL, sizeof(struct memory)};
+const struct sidecar_task task_missed_publish = {run_iteration, NULL, sizeof(struct missed_publish_memory)};

@@ -7,12 +7,12 @@
 
 enum { RECORD_AGAIN_MS = 5000, SET_RETRY_MS = 30 * 1000, SET_AGAIN_MS = 5 * 60 * 1000 };
 
-struct memory {
+struct owner_memory {
     int64_t record_again_at_ms, set_again_at_ms;
     bool was_reported;
 };
 
-static void refresh_set_uid(struct memory *memory, const struct iteration *iteration)
+static void refresh_set_uid(struct owner_memory *memory, const struct iteration *iteration)
 {
     bool is_new = false;
 
@@ -25,7 +25,7 @@ static void refresh_set_uid(struct memory *memory, const struct iteration *itera
         iteration_update_record_at(iteration, 0);
 }
 
-static void stand_back(struct memory *memory, const struct iteration *iteration)
+static void stand_back(struct owner_memory *memory, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
     enum reason reason = record_owner_reason(&usher->record);
@@ -46,7 +46,7 @@ static void stand_back(struct memory *memory, const struct iteration *iteration)
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct owner_memory *memory = own;
     struct usher *usher = iteration->usher;
 
     if (!record_owner_may_act(&usher->record) && iteration->own.port_accepts == TRI_YES &&
@@ -64,4 +64,4 @@ static void run_iteration(void *own, const struct iteration *iteration)
     refresh_set_uid(memory, iteration);
 }
 
-const struct sidecar_task task_owner = {run_iteration, NULL, sizeof(struct memory)};
+const struct sidecar_task task_owner = {run_iteration, NULL, sizeof(struct owner_memory)};

@@ -13,7 +13,7 @@
 
 enum { ASK_EVERY_MS = 5000, ASK_MS = 1000, QUORUM_GRACE_MS = 5000, LIST_BYTES = 2048 };
 
-struct memory {
+struct peers_memory {
     bool are_not_created;
     struct voters voters;
     int64_t asked_at_ms; /* 0 = never */
@@ -68,8 +68,8 @@ static void report_pods_wait(const struct iteration *iteration)
 }
 
 /* Logs each message once per outage. */
-static void log_once(struct memory *memory, const struct iteration *iteration, enum log_level level, enum reason reason,
-                     const struct message *message)
+static void log_once(struct peers_memory *memory, const struct iteration *iteration, enum log_level level,
+                     enum reason reason, const struct message *message)
 {
     iteration_note(iteration, "wait", reason, message);
     if (strcmp(memory->logged.text, message->text) != 0)
@@ -78,7 +78,7 @@ static void log_once(struct memory *memory, const struct iteration *iteration, e
 }
 
 /* Reports a permanently lost quorum: our data is intact, but too many other voters have lost theirs. */
-static bool report_lost_quorum(struct memory *memory, const struct iteration *iteration)
+static bool report_lost_quorum(struct peers_memory *memory, const struct iteration *iteration)
 {
     struct message message;
     const char *advice;
@@ -95,7 +95,7 @@ static bool report_lost_quorum(struct memory *memory, const struct iteration *it
     return true;
 }
 
-static void report_scaled_down_voters(struct memory *memory, const struct iteration *iteration,
+static void report_scaled_down_voters(struct peers_memory *memory, const struct iteration *iteration,
                                       const struct stateful_set_facts *set)
 {
     const struct usher *usher = iteration->usher;
@@ -132,7 +132,7 @@ static void report_scaled_down_voters(struct memory *memory, const struct iterat
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct peers_memory *memory = own;
     const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     int64_t now_ms = iteration_now_ms(iteration);
@@ -163,10 +163,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct peers_memory *memory = own;
 
     out->peers_are_not_created = memory->are_not_created;
     out->peers_asked_at_ms = memory->asked_at_ms == 0 ? -1 : memory->asked_at_ms;
 }
 
-const struct sidecar_task task_peers = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_peers = {run_iteration, report, sizeof(struct peers_memory)};

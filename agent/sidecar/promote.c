@@ -13,7 +13,7 @@
 enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };
 enum { REPORT_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000 };
 
-struct memory {
+struct promote_memory {
     bool disk_was_judged;
     struct promote_progress progress;
     struct promote_decision last;
@@ -48,7 +48,7 @@ static bool etcd_runs(const struct iteration *iteration)
 /* Since 3.6, an etcd that received its data as a snapshot of more than 5,000 entries answers "too many requests" until
  * the Raft log gets another entry. In an idle cluster that never happens (measured: 10 of 11 joins hung until the next
  * write). Listing the alarms appends an entry without changing anything. */
-static void propose_noop(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void propose_noop(struct promote_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
@@ -67,7 +67,7 @@ static void propose_noop(struct memory *memory, const struct iteration *iteratio
 }
 
 /* The peer metrics are read once at the start, as a baseline, and then only when the learner has nearly caught up. */
-static bool needs_peer_metrics(const struct memory *memory, const struct iteration *iteration)
+static bool needs_peer_metrics(const struct promote_memory *memory, const struct iteration *iteration)
 {
     return memory->progress.in_sync_in_a_row > 0 ||
            (memory->last.is_measured && memory->last.entries_to_go <= PROMOTE_NEAR_ENTRIES) ||
@@ -102,7 +102,7 @@ static void advise_on_peer_tls(const struct promote_decision *last, const struct
 }
 
 /* Reports a stall once when it begins, with name, duration and progress, and once when it ends. */
-static void report_stall(struct memory *memory, const struct iteration *iteration)
+static void report_stall(struct promote_memory *memory, const struct iteration *iteration)
 {
     const struct promote_decision *last = &memory->last;
     enum reason cause = last->reason;
@@ -151,7 +151,8 @@ static bool wait_until_voter(const struct iteration *iteration)
 }
 
 /* The member ID is new, so any traffic from it counts, without a baseline. */
-static void watch_traffic_if_never_started(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void watch_traffic_if_never_started(struct promote_memory *memory, const struct iteration *iteration,
+                                           int64_t now_ms)
 {
     const struct member *ours = member_list_find(&iteration->usher->view.list, iteration->id);
 
@@ -160,7 +161,7 @@ static void watch_traffic_if_never_started(struct memory *memory, const struct i
         peer_metrics_begin_watch(&memory->leader.traffic, iteration->id, now_ms);
 }
 
-static void promote_now(struct memory *memory, const struct iteration *iteration)
+static void promote_now(struct promote_memory *memory, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
     struct etcd_answer answer;
@@ -183,7 +184,8 @@ static void promote_now(struct memory *memory, const struct iteration *iteration
 }
 
 /* A learner that has caught up can still wait forever. After a long wait, reports which voters cannot reach its URL. */
-static void describe_wait(struct memory *memory, const struct iteration *iteration, int64_t now_ms, struct message *out)
+static void describe_wait(struct promote_memory *memory, const struct iteration *iteration, int64_t now_ms,
+                          struct message *out)
 {
     struct reached *reached = &memory->reached;
 
@@ -197,7 +199,7 @@ static void describe_wait(struct memory *memory, const struct iteration *iterati
     reached->was_reported = true;
 }
 
-static void promote(struct memory *memory, const struct iteration *iteration)
+static void promote(struct promote_memory *memory, const struct iteration *iteration)
 {
     struct message message;
     struct usher *usher = iteration->usher;
@@ -247,7 +249,7 @@ static void promote(struct memory *memory, const struct iteration *iteration)
         iteration_again_in(iteration, memory->last.again_in_ms);
 }
 
-static void check_reachability(struct memory *memory, const struct iteration *iteration)
+static void check_reachability(struct promote_memory *memory, const struct iteration *iteration)
 {
     struct reached *reached = &memory->reached;
     int64_t asked_for_ms;
@@ -274,7 +276,7 @@ static void check_reachability(struct memory *memory, const struct iteration *it
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct promote_memory *memory = own;
 
     if ((iteration->own.port_accepts == TRI_YES || iteration->membership == MEMBERSHIP_LEARNER) &&
         iteration->membership != MEMBERSHIP_NONE)
@@ -284,10 +286,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct promote_memory *memory = own;
 
     out->promote = memory->last;
     out->is_reached = memory->reached.is_shown;
 }
 
-const struct sidecar_task task_promote = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_promote = {run_iteration, report, sizeof(struct promote_memory)};

@@ -21,7 +21,7 @@ enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
 /* A removal with an unknown outcome may take effect until etcd's request times out (5 s, plus an election or two). */
 enum { REMOVAL_LATE_MS = 15 * 1000 };
 
-struct memory {
+struct reconcile_memory {
     uint64_t list_digest;    /* of the member list last written to usher.json and the set record */
     int64_t listed_since_ms; /* when our member was first seen listed after an abandoned removal; 0 = never */
     bool is_replaced;        /* the last set record read marks our data's cluster as replaced */
@@ -69,7 +69,7 @@ static void handle_removal(const struct iteration *iteration)
 
 /* We requested our removal, its outcome was unknown, and the caller was told that the member stays. If the member
  * remains listed, the removal did not happen. A later removal is then not ours, and --rejoin applies. */
-static void settle_removal(struct memory *memory, const struct iteration *iteration, bool list_is_fresh)
+static void settle_removal(struct reconcile_memory *memory, const struct iteration *iteration, bool list_is_fresh)
 {
     int64_t now_ms = iteration_now_ms(iteration);
 
@@ -156,7 +156,7 @@ static void refuse_bootstrap(const struct iteration *iteration)
 
 /* The set replaced our cluster with a snapshot while we could not read the set record. Our etcd must stop, even if it
  * has formed a quorum with other late members. Its data is archived at the next start. */
-static bool hold_if_replaced(struct memory *memory, const struct iteration *iteration)
+static bool hold_if_replaced(struct reconcile_memory *memory, const struct iteration *iteration)
 {
     struct usher *usher = iteration->usher;
     struct usher_error err = {0};
@@ -200,7 +200,7 @@ static void note_other_sites(const struct iteration *iteration)
     }
 }
 
-static void read_and_write_record(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void read_and_write_record(struct reconcile_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
     enum record_verdict verdict;
@@ -236,7 +236,7 @@ static void read_and_write_record(struct memory *memory, const struct iteration 
 
 /* A leave request takes priority: it postpones the update of the record, and interrupts one in progress. The exception
  * is a restored cluster, which only its bootstrap member may record. */
-static void update_record(struct memory *memory, const struct iteration *iteration)
+static void update_record(struct reconcile_memory *memory, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
     int64_t now_ms = iteration_now_ms(iteration);
@@ -250,7 +250,7 @@ static void update_record(struct memory *memory, const struct iteration *iterati
     world->kube.set_interruptible(world->self, false);
 }
 
-static void keep_archives(struct memory *memory, const struct iteration *iteration)
+static void keep_archives(struct reconcile_memory *memory, const struct iteration *iteration)
 {
     struct usher_error err = {0};
 
@@ -266,7 +266,7 @@ static void keep_archives(struct memory *memory, const struct iteration *iterati
 }
 
 /* Our member serves, so it needs no snapshot to restore from. An uploaded one is deleted only if it was restored. */
-static void discard_restore(struct memory *memory, const struct iteration *iteration)
+static void discard_restore(struct reconcile_memory *memory, const struct iteration *iteration)
 {
     const struct settings *settings = iteration->usher->settings;
     char fetched[PATH_BYTES + 32], sent[PATH_BYTES + 32];
@@ -284,7 +284,7 @@ static void discard_restore(struct memory *memory, const struct iteration *itera
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct reconcile_memory *memory = own;
     struct usher *usher = iteration->usher;
     bool is_fresh = iteration_has_member_list(iteration) && member_id_is_known(iteration->id);
     const struct membership_facts membership = {
@@ -320,4 +320,4 @@ static void run_iteration(void *own, const struct iteration *iteration)
     discard_restore(memory, iteration);
 }
 
-const struct sidecar_task task_reconcile = {run_iteration, NULL, sizeof(struct memory)};
+const struct sidecar_task task_reconcile = {run_iteration, NULL, sizeof(struct reconcile_memory)};

@@ -19,7 +19,7 @@ enum { SIGNAL_AGAIN_MS = 5000, PROMPT_AGAIN_MS = 5000, STOPPING_ITERATION_MS = 1
  * without a poll while it expects the end of the trial, and while etcd shuts down. */
 enum { RERUN_MS = 50, PROBE_MS = 200 };
 
-struct memory {
+struct restore_memory {
     bool is_prompted; /* another agent or the restore command asked us to read the record */
     int64_t read_at_ms, signal_at_ms, prompt_at_ms, advice_line_at_ms;
     bool is_shutting_down;        /* etcd got SIGTERM, and has not exited yet */
@@ -44,7 +44,7 @@ static bool is_in_trial(const struct iteration *iteration)
 }
 
 /* A healthy member reads the record only every few minutes, and one whose etcd is down reads it in the join loop. */
-static void refresh_record(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void refresh_record(struct restore_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     int64_t since_ms = now_ms - memory->read_at_ms;
     bool is_in_outage = iteration->plan == PLAN_START && outage_ms(iteration) >= READ_IN_OUTAGE_MS;
@@ -78,7 +78,7 @@ static bool hold_etcd(const struct iteration *iteration)
     return true;
 }
 
-static void stop_etcd(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void stop_etcd(struct restore_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     if (now_ms < memory->signal_at_ms || !etcd_stop_request(iteration->usher->settings->plan_dir))
         return;
@@ -86,7 +86,7 @@ static void stop_etcd(struct memory *memory, const struct iteration *iteration, 
     memory->is_shutting_down = true;
 }
 
-static void watch_shutdown(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void watch_shutdown(struct restore_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
@@ -122,7 +122,7 @@ static void confirm_stop_while_terminating(struct usher *usher)
         log_failure(LOG_LEVEL_INFO, &err, "cannot confirm the stop for the restore yet");
 }
 
-static void follow_request(struct memory *memory, const struct iteration *iteration)
+static void follow_request(struct restore_memory *memory, const struct iteration *iteration)
 {
     /* The others stop once they have read that the trial has passed. */
     if (set_record_restore_phase(&iteration->usher->record) == RESTORE_PHASE_STOPPING &&
@@ -138,7 +138,7 @@ static void follow_request(struct memory *memory, const struct iteration *iterat
 }
 
 /* The launcher has its own link to the file, which is deleted once the member serves. */
-static void delete_staged(struct memory *memory, const struct iteration *iteration)
+static void delete_staged(struct restore_memory *memory, const struct iteration *iteration)
 {
     const struct set_record *record = &iteration->usher->record;
     const struct settings *settings = iteration->usher->settings;
@@ -152,7 +152,7 @@ static void delete_staged(struct memory *memory, const struct iteration *iterati
         memcpy(memory->cleaned_id, record->restore.id, sizeof memory->cleaned_id);
 }
 
-static void advise(struct memory *memory, const struct iteration *iteration)
+static void advise(struct restore_memory *memory, const struct iteration *iteration)
 {
     memory->advice[0] = '\0';
     if (iteration->asked == LEAVE_NOT_ASKED && iteration->access == REASON_UNKNOWN)
@@ -169,7 +169,7 @@ static bool has_replaced_data(const struct iteration *iteration)
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct restore_memory *memory = own;
     const struct set_record *record = &iteration->usher->record;
     int64_t now_ms = iteration_now_ms(iteration);
     bool is_stopping, is_superseded;
@@ -196,9 +196,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct restore_memory *memory = own;
 
     out->restore_advice = memory->advice;
 }
 
-const struct sidecar_task task_restore = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_restore = {run_iteration, report, sizeof(struct restore_memory)};

@@ -16,7 +16,7 @@ enum {
     RETRY_MS = 2 * SHIPPING_TURN_MS,
 };
 
-struct memory {
+struct shipping_memory {
     struct shipping_facts facts;
     struct shipping_others others;
     struct shipping_lag lag;
@@ -39,7 +39,7 @@ struct memory {
 };
 
 /* --- what is stored --- */
-static void merge(struct memory *memory, struct shipping_progress added)
+static void merge(struct shipping_memory *memory, struct shipping_progress added)
 {
     uint64_t shipped = memory->facts.progress.shipped;
 
@@ -51,7 +51,7 @@ static void merge(struct memory *memory, struct shipping_progress added)
 }
 
 /* The same --snapshot-to can mean another store at another site, so a member counts only if it is known to be ours. */
-static bool shares_backup(const struct memory *memory, const struct iteration *iteration, struct member_id id,
+static bool shares_backup(const struct shipping_memory *memory, const struct iteration *iteration, struct member_id id,
                           const struct agent_report *reported)
 {
     const struct usher *usher = iteration->usher;
@@ -64,7 +64,7 @@ static bool shares_backup(const struct memory *memory, const struct iteration *i
 }
 
 /* Asks the member `only`, or all if that is 0. */
-static void ask(struct memory *memory, const struct iteration *iteration, struct member_id only)
+static void ask(struct shipping_memory *memory, const struct iteration *iteration, struct member_id only)
 {
     const struct member_list *list = &iteration->usher->view.list;
     struct shipping_others *others = &memory->others;
@@ -83,7 +83,7 @@ static void ask(struct memory *memory, const struct iteration *iteration, struct
 }
 
 /* An unresponsive agent delays the loop, so all are asked often only during a handover. */
-static void ask_others(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void ask_others(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     struct member_id shipper = shipping_other_shipper(&memory->others);
     bool is_settled = memory->facts.shipper.is_running || memory->facts.progress.restorable == 0 ||
@@ -103,7 +103,7 @@ static void ask_others(struct memory *memory, const struct iteration *iteration,
     ask(memory, iteration, (struct member_id){0});
 }
 
-static void check_divergence(struct memory *memory, const struct iteration *iteration)
+static void check_divergence(struct shipping_memory *memory, const struct iteration *iteration)
 {
     struct message message;
     uint64_t revision;
@@ -120,7 +120,7 @@ static void check_divergence(struct memory *memory, const struct iteration *iter
     usher_warn(iteration->usher, REASON_SHIPPING_DIVERGED, "ContinuousBackupDiverged", &message);
 }
 
-static void save(struct memory *memory, const struct iteration *iteration)
+static void save(struct shipping_memory *memory, const struct iteration *iteration)
 {
     const struct shipping_progress *progress = &memory->facts.progress, *saved = &memory->saved;
     struct usher_error err = {0};
@@ -135,7 +135,7 @@ static void save(struct memory *memory, const struct iteration *iteration)
 }
 
 /* --- our shipper --- */
-static void note_failure(struct memory *memory, const struct iteration *iteration, const struct message *cause)
+static void note_failure(struct shipping_memory *memory, const struct iteration *iteration, const struct message *cause)
 {
     struct message failure = *cause;
 
@@ -152,7 +152,7 @@ static void note_failure(struct memory *memory, const struct iteration *iteratio
     iteration->usher->counters.shipping_failures++;
 }
 
-static void poll_shipper(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void poll_shipper(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
     struct shipper_facts *shipper = &memory->facts.shipper;
@@ -179,7 +179,7 @@ static void poll_shipper(struct memory *memory, const struct iteration *iteratio
 }
 
 /* A run that never got its snapshot belongs to the gap before it. */
-static void note_gap(const struct memory *memory, const struct iteration *iteration, uint64_t after)
+static void note_gap(const struct shipping_memory *memory, const struct iteration *iteration, uint64_t after)
 {
     const struct shipping_progress *progress = &memory->facts.progress;
     struct message message;
@@ -195,7 +195,7 @@ static void note_gap(const struct memory *memory, const struct iteration *iterat
     iteration->usher->counters.shipping_gaps++;
 }
 
-static void start(struct memory *memory, const struct iteration *iteration, uint64_t after, int64_t now_ms)
+static void start(struct shipping_memory *memory, const struct iteration *iteration, uint64_t after, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
@@ -215,7 +215,7 @@ static void start(struct memory *memory, const struct iteration *iteration, uint
     memory->is_stopping = false;
 }
 
-static void act(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void act(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
     struct shipping_decision decision = shipping_decide(&memory->facts);
@@ -236,7 +236,7 @@ static void act(struct memory *memory, const struct iteration *iteration, int64_
 
 /* --- snapshots --- */
 /* A snapshot contains the users and roles that were seen before it began. */
-static void follow_snapshots(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void follow_snapshots(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct usher *usher = iteration->usher;
     const struct task_status *reported = iteration_last_status(iteration);
@@ -261,7 +261,7 @@ static void follow_snapshots(struct memory *memory, const struct iteration *iter
         memory->auth_before_snapshot = memory->auth_revision;
 }
 
-static bool wants_snapshot(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static bool wants_snapshot(const struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     int64_t age_s = (int64_t)time(NULL) - iteration_last_status(iteration)->last_snapshot.at_s;
 
@@ -271,7 +271,7 @@ static bool wants_snapshot(const struct memory *memory, const struct iteration *
 }
 
 /* --- the iteration --- */
-static void load(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void load(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct settings *settings = iteration->usher->settings;
 
@@ -286,7 +286,7 @@ static void load(struct memory *memory, const struct iteration *iteration, int64
 }
 
 /* An open watch delays etcd's shutdown, so a leave request ends it at once. */
-static void observe(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void observe(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct usher *usher = iteration->usher;
     struct shipping_facts *facts = &memory->facts;
@@ -303,7 +303,7 @@ static void observe(struct memory *memory, const struct iteration *iteration, in
     facts->is_pausing = now_ms < memory->retry_at_ms;
 }
 
-static void describe(struct memory *memory, int64_t now_ms)
+static void describe(struct shipping_memory *memory, int64_t now_ms)
 {
     const struct shipping_facts *facts = &memory->facts;
     struct shipping_status *status = &memory->status;
@@ -325,7 +325,7 @@ static void describe(struct memory *memory, int64_t now_ms)
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct shipping_memory *memory = own;
     struct shipping_facts *facts = &memory->facts;
     int64_t now_ms;
 
@@ -356,10 +356,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct shipping_memory *memory = own;
 
     out->status.changes = memory->status;
     out->shipping_warning = &memory->warning;
 }
 
-const struct sidecar_task task_shipping = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_shipping = {run_iteration, report, sizeof(struct shipping_memory)};

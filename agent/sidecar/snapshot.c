@@ -12,7 +12,7 @@
 /* A valid snapshot may outlast the interval. One that stalls ends much earlier (SNAPSHOT_STALL_MS). */
 enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000 };
 
-struct memory {
+struct snapshot_memory {
     struct taken_snapshot last; /* the newest known successful snapshot, by any member */
     bool is_unwritten;          /* we took it, and it is not in the set record yet */
     bool is_taking;             /* this sidecar is taking a snapshot */
@@ -34,7 +34,8 @@ static bool is_at_our_destination(const struct iteration *iteration, const struc
     return schedule_is_stored_in(snapshot, iteration->usher->settings->snapshot_to);
 }
 
-static void learn(struct memory *memory, const struct iteration *iteration, const struct taken_snapshot *reported)
+static void learn(struct snapshot_memory *memory, const struct iteration *iteration,
+                  const struct taken_snapshot *reported)
 {
     int64_t every_ms = iteration->usher->settings->snapshot_every_ms;
 
@@ -50,7 +51,7 @@ static void learn(struct memory *memory, const struct iteration *iteration, cons
 
 /* Learns of the last snapshot from the set record, and from the other sidecars in case the record is unreadable or
  * absent. Only the sidecars know whether a snapshot is in progress. */
-static void ask_others(struct memory *memory, const struct iteration *iteration)
+static void ask_others(struct snapshot_memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
@@ -78,7 +79,7 @@ static void ask_others(struct memory *memory, const struct iteration *iteration)
     }
 }
 
-static void write_record(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void write_record(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
@@ -93,7 +94,7 @@ static void write_record(struct memory *memory, const struct iteration *iteratio
 }
 
 /* --- our own snapshot --- */
-static void note_failure(struct memory *memory, const struct iteration *iteration, int64_t now_ms,
+static void note_failure(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms,
                          const struct message *cause)
 {
     struct message failure = *cause;
@@ -113,7 +114,7 @@ static void note_failure(struct memory *memory, const struct iteration *iteratio
         usher_event(iteration->usher, true, "SnapshotFailed", &failure);
 }
 
-static void note_success(struct memory *memory, const struct iteration *iteration, int64_t now_ms,
+static void note_success(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms,
                          const struct taken_snapshot *taken)
 {
     memory->last = *taken;
@@ -136,7 +137,7 @@ static void describe_unresponsive(struct message *out)
 }
 
 /* Cancels the snapshot if it blocks etcd: both a shutdown and a defragmentation wait for open reads. */
-static void cancel_if_blocking(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void cancel_if_blocking(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
 
@@ -147,7 +148,7 @@ static void cancel_if_blocking(struct memory *memory, const struct iteration *it
         world->host.end_snapshot(world->self);
 }
 
-static void check_result(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void check_result(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
     struct taken_snapshot taken = {0};
@@ -172,7 +173,7 @@ static void check_result(struct memory *memory, const struct iteration *iteratio
         note_failure(memory, iteration, now_ms, &err.message);
 }
 
-static void begin(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void begin(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct settings *settings = iteration->usher->settings;
     const struct world *world = iteration->usher->world;
@@ -195,7 +196,8 @@ static bool may_take(const struct iteration *iteration)
            !set_record_replaced(&iteration->usher->record, iteration->cluster);
 }
 
-static struct schedule_decision decide(const struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static struct schedule_decision decide(const struct snapshot_memory *memory, const struct iteration *iteration,
+                                       int64_t now_ms)
 {
     struct usher *usher = iteration->usher;
     const struct cluster_facts cluster = iteration_poll_all(iteration);
@@ -226,7 +228,7 @@ static enum reason find_obstacle(const struct iteration *iteration)
 }
 
 /* An obstacle that lasts counts as a failed attempt, with the same back-off. */
-static void note_obstacle(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void note_obstacle(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct usher *usher = iteration->usher;
     struct message cause;
@@ -246,7 +248,7 @@ static void note_obstacle(struct memory *memory, const struct iteration *iterati
 }
 
 /* Returns true if a snapshot is due according to what is already known. Makes no requests. */
-static bool is_due(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static bool is_due(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     int64_t every_ms = iteration->usher->settings->snapshot_every_ms, now_s = (int64_t)time(NULL);
     bool was_due = memory->is_due;
@@ -263,7 +265,7 @@ static bool is_due(struct memory *memory, const struct iteration *iteration, int
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct snapshot_memory *memory = own;
     const struct usher *usher = iteration->usher;
     int64_t now_ms = iteration_now_ms(iteration);
     struct schedule_decision decision;
@@ -301,7 +303,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct snapshot_memory *memory = own;
 
     out->status.last_snapshot = memory->last;
     out->status.is_taking_snapshot = memory->is_taking;
@@ -309,4 +311,4 @@ static void report(const void *own, struct report *out)
     out->snapshot_failure = &memory->failure;
 }
 
-const struct sidecar_task task_snapshot = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_snapshot = {run_iteration, report, sizeof(struct snapshot_memory)};

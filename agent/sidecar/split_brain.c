@@ -27,7 +27,7 @@ enum {
 
 enum step { STEP_POLL = 0, STEP_TRAFFIC, STEP_SCAN, STEP_INSPECT };
 
-struct memory {
+struct split_brain_memory {
     enum step step;
     int64_t poll_at_ms;
     bool members_are_suspect; /* in the last poll, an address did not answer as our cluster */
@@ -79,7 +79,7 @@ static bool are_fixed_endpoints_ours(const struct iteration *iteration)
 }
 
 /* Returns true if every other member that has started responds as a member of our cluster. */
-static bool survey_others(struct memory *memory, const struct iteration *iteration)
+static bool survey_others(struct split_brain_memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
@@ -98,7 +98,7 @@ static bool survey_others(struct memory *memory, const struct iteration *iterati
     return are_ours;
 }
 
-static void finish_poll(struct memory *memory, const struct usher *usher)
+static void finish_poll(struct split_brain_memory *memory, const struct usher *usher)
 {
     bool scans =
         memory->members_are_suspect || cluster_id_is_known(memory->found.id) || usher->record.forgotten_count > 0;
@@ -107,7 +107,7 @@ static void finish_poll(struct memory *memory, const struct usher *usher)
     memory->step = scans ? STEP_SCAN : STEP_POLL;
 }
 
-static void poll_members(struct memory *memory, const struct iteration *iteration)
+static void poll_members(struct split_brain_memory *memory, const struct iteration *iteration)
 {
     memory->members_are_suspect = !survey_others(memory, iteration) || !are_fixed_endpoints_ours(iteration);
     memory->step = STEP_TRAFFIC;
@@ -131,7 +131,8 @@ static void add_unless_member(const struct usher *usher, struct poll_request *re
         observe_add_address(request, address, false);
 }
 
-static void choose_scanned(const struct memory *memory, const struct iteration *iteration, struct poll_request *request)
+static void choose_scanned(const struct split_brain_memory *memory, const struct iteration *iteration,
+                           struct poll_request *request)
 {
     const struct usher *usher = iteration->usher;
     const struct member_list *list = &usher->view.list;
@@ -150,7 +151,7 @@ static void choose_scanned(const struct memory *memory, const struct iteration *
 }
 
 /* Only a member with a quorum keeps a leader: raft's leader steps down without one. */
-static void take_endpoint(struct memory *memory, const struct iteration *iteration,
+static void take_endpoint(struct split_brain_memory *memory, const struct iteration *iteration,
                           const struct endpoint_view *endpoint)
 {
     bool is_identified = cluster_id_is_known(endpoint->cluster);
@@ -169,7 +170,7 @@ static void take_endpoint(struct memory *memory, const struct iteration *iterati
 }
 
 /* Uses a separate view, because the other tasks rely on the loop's. An interrupted scan is repeated. */
-static void scan(struct memory *memory, const struct iteration *iteration)
+static void scan(struct split_brain_memory *memory, const struct iteration *iteration)
 {
     const struct world *world = iteration->usher->world;
     struct poll_request request = {.includes_own = true, .wanted = iteration->cluster};
@@ -206,7 +207,8 @@ static bool is_related_by_member_list(const struct iteration *iteration, const c
 }
 
 /* An etcd started without a quorum, or with other credentials, serves us nothing. Its agent reports the cluster. */
-static void inspect(struct memory *memory, const struct iteration *iteration, struct other_cluster candidate)
+static void inspect(struct split_brain_memory *memory, const struct iteration *iteration,
+                    struct other_cluster candidate)
 {
     const struct usher *usher = iteration->usher;
     struct agent_identity agent = {0};
@@ -238,7 +240,7 @@ static void inspect(struct memory *memory, const struct iteration *iteration, st
         memory->best = candidate;
 }
 
-static void set_found(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void set_found(struct split_brain_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct other_cluster *other = &memory->best;
     enum reason reason = other->has_quorum ? REASON_TWO_CLUSTERS : REASON_OTHER_CLUSTER_MEMBER;
@@ -256,7 +258,7 @@ static void set_found(struct memory *memory, const struct iteration *iteration, 
     usher_event(iteration->usher, true, other->has_quorum ? "TwoClusters" : "OtherClusterMember", &memory->warning);
 }
 
-static void clear_found(struct memory *memory)
+static void clear_found(struct split_brain_memory *memory)
 {
     if (cluster_id_is_known(memory->found.id))
         log_info("cleared the warning about a second etcd cluster: cluster %" PRIx64
@@ -266,7 +268,7 @@ static void clear_found(struct memory *memory)
     message_clear(&memory->warning);
 }
 
-static void inspect_next(struct memory *memory, const struct iteration *iteration, int64_t now_ms)
+static void inspect_next(struct split_brain_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     if (memory->inspected < memory->candidate_count)
         inspect(memory, iteration, memory->candidates[memory->inspected++]);
@@ -281,7 +283,7 @@ static void inspect_next(struct memory *memory, const struct iteration *iteratio
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct split_brain_memory *memory = own;
     int64_t now_ms = iteration_now_ms(iteration);
 
     if (now_ms - memory->seen_at_ms >= UNREACHABLE_KEPT_MS)
@@ -308,7 +310,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct split_brain_memory *memory = own;
 
     out->status.other_cluster = memory->found;
     out->other_cluster_warning = &memory->warning;
@@ -316,4 +318,4 @@ static void report(const void *own, struct report *out)
     out->survey_at_ms = memory->survey_at_ms;
 }
 
-const struct sidecar_task task_split_brain = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_split_brain = {run_iteration, report, sizeof(struct split_brain_memory)};

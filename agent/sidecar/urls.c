@@ -9,7 +9,7 @@
 
 enum { AGAIN_MS = 5000, REACH_MS = 1500 };
 
-struct memory {
+struct urls_memory {
     int64_t again_at_ms;  /* when a stale entry is checked again */
     enum reason reported; /* the last reason reported for an entry that is not yet corrected */
     /* Our new URLs are unusable (a typo, for example). The former ones stay in the list, and we are not ready. */
@@ -82,7 +82,7 @@ static struct url_facts facts_of(const struct iteration *iteration)
                               .peer_urls = &iteration->usher->settings->join.peer_urls};
 }
 
-static void correct_entry(struct memory *memory, const struct iteration *iteration, const char *through)
+static void correct_entry(struct urls_memory *memory, const struct iteration *iteration, const char *through)
 {
     struct usher *usher = iteration->usher;
     struct url_facts facts = facts_of(iteration);
@@ -110,7 +110,7 @@ static void correct_entry(struct memory *memory, const struct iteration *iterati
 }
 
 /* Our etcd serves nothing while it waits for a snapshot that the leader sends to the former URL. */
-static void correct_scheme_through_peer(struct memory *memory, const struct iteration *iteration)
+static void correct_scheme_through_peer(struct urls_memory *memory, const struct iteration *iteration)
 {
     struct url_facts facts = facts_of(iteration);
     const struct cluster_view *view = facts.view;
@@ -154,7 +154,7 @@ static void remember_entry(const struct iteration *iteration)
 
 /* The others cannot reach us, and we cannot reach those whose addresses have changed too. Waiting does not fix that,
  * and the member list cannot be changed without a quorum. */
-static void report_address_change(struct memory *memory, const struct iteration *iteration)
+static void report_address_change(struct urls_memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     int64_t now_ms = iteration_now_ms(iteration);
@@ -180,7 +180,7 @@ static void report_address_change(struct memory *memory, const struct iteration 
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct urls_memory *memory = own;
 
     report_address_change(memory, iteration);
     if (!iteration->own.answered || !iteration->own.has_quorum) {
@@ -193,10 +193,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct urls_memory *memory = own;
 
     out->peer_url_problem = memory->are_unusable ? memory->reported : REASON_UNKNOWN;
     out->has_moved = memory->has_moved;
 }
 
-const struct sidecar_task task_urls = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_urls = {run_iteration, report, sizeof(struct urls_memory)};

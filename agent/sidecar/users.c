@@ -11,7 +11,7 @@
 
 enum { FILE_BYTES = 256 * 1024, STEP_MS = 5000, NEXT_STEP_MS = 50, RETRY_MS = 5000, RECHECK_MS = 60 * 1000 };
 
-struct memory {
+struct users_memory {
     /* What the last pass started from. A change starts another. */
     uint64_t file_stamp;
     uint64_t raft_term; /* another member may have led between two polls */
@@ -66,7 +66,8 @@ static const char *name_at(json_t *users, size_t position)
 }
 
 /* A failure takes precedence over a refusal, because it is retried sooner. */
-static void note_problem(struct memory *memory, enum reason reason, const char *name, const struct usher_error *err)
+static void note_problem(struct users_memory *memory, enum reason reason, const char *name,
+                         const struct usher_error *err)
 {
     if (memory->problem == REASON_USERS_NOT_APPLIED ||
         (memory->problem != REASON_UNKNOWN && reason != REASON_USERS_NOT_APPLIED))
@@ -80,7 +81,7 @@ static void note_problem(struct memory *memory, enum reason reason, const char *
 }
 
 /* Returns false if etcd's state is unknown afterwards. */
-static bool apply_user(struct memory *memory, const struct user_sync *sync, const char *name)
+static bool apply_user(struct users_memory *memory, const struct user_sync *sync, const char *name)
 {
     enum user_action action = USER_LEAVE;
     bool is_done = strlen(name) < NAME_BYTES && strchr(name, '/') == NULL
@@ -97,7 +98,7 @@ static bool apply_user(struct memory *memory, const struct user_sync *sync, cons
 }
 
 /* Returns true if the pass goes on. */
-static bool run_step(struct memory *memory, const struct usher *usher, bool has_only_our_voters)
+static bool run_step(struct users_memory *memory, const struct usher *usher, bool has_only_our_voters)
 {
     struct usher_error err = {0};
     json_t *file = read_file(usher->settings->users_file, &err), *users = json_object_get(file, "users");
@@ -118,7 +119,7 @@ static bool run_step(struct memory *memory, const struct usher *usher, bool has_
 }
 
 /* One failure is no cause for a warning: another agent may have made the same change first. */
-static void end_pass(struct memory *memory, const struct iteration *iteration)
+static void end_pass(struct users_memory *memory, const struct iteration *iteration)
 {
     bool has_failed = memory->problem == REASON_USERS_NOT_APPLIED;
 
@@ -138,7 +139,7 @@ static void end_pass(struct memory *memory, const struct iteration *iteration)
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct users_memory *memory = own;
     const struct usher *usher = iteration->usher;
     uint64_t file_stamp = text_file_stamp(usher->settings->users_file);
     enum tri auth_is_enabled;
@@ -175,9 +176,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct users_memory *memory = own;
 
     out->users_warning = &memory->warning;
 }
 
-const struct sidecar_task task_users = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_users = {run_iteration, report, sizeof(struct users_memory)};

@@ -10,14 +10,14 @@
 
 enum { TRY_EVERY_MS = 60 * 1000, TRY_AGAIN_MS = 2000, CLEAN_EVERY_MS = 15 * 1000 };
 
-struct memory {
+struct volume_memory {
     enum tri is_writable;
     int64_t tried_at_ms, clean_at_ms;
     bool was_abandoned; /* at the last check, a staged snapshot belonged to no command and no request */
 };
 
 /* A failed write makes etcd exit, and `etcd-usher restore` prompts us before it decides. */
-static void try_volume(struct memory *memory, const struct iteration *iteration)
+static void try_volume(struct volume_memory *memory, const struct iteration *iteration)
 {
     int64_t now_ms = iteration_now_ms(iteration);
     bool is_urgent = iteration->is_prompted || !iteration->own.answered || memory->is_writable != TRI_YES;
@@ -29,7 +29,7 @@ static void try_volume(struct memory *memory, const struct iteration *iteration)
 }
 
 /* Deletes at the second check, because the killed command's request may still have been on its way to the record. */
-static void discard_abandoned(struct memory *memory, const struct iteration *iteration)
+static void discard_abandoned(struct volume_memory *memory, const struct iteration *iteration)
 {
     const struct settings *settings = iteration->usher->settings;
     const char *requested = iteration->usher->record.restore.id;
@@ -49,7 +49,7 @@ static void discard_abandoned(struct memory *memory, const struct iteration *ite
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
-    struct memory *memory = own;
+    struct volume_memory *memory = own;
 
     try_volume(memory, iteration);
     if (!iteration_is_due(iteration, &memory->clean_at_ms, CLEAN_EVERY_MS))
@@ -61,9 +61,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
 static void report(const void *own, struct report *out)
 {
-    const struct memory *memory = own;
+    const struct volume_memory *memory = own;
 
     out->status.volume_is_writable = memory->is_writable;
 }
 
-const struct sidecar_task task_volume = {run_iteration, report, sizeof(struct memory)};
+const struct sidecar_task task_volume = {run_iteration, report, sizeof(struct volume_memory)};
