@@ -38,7 +38,10 @@ static void add_to_group(struct change_group *group, const struct change *change
         common++;
     group->is_one_key = group->is_one_key && common == group->prefix_bytes && common == key.bytes;
     group->prefix_bytes = common;
-    *(change->is_delete ? &group->deletes : &group->puts) += 1;
+    if (change->is_delete)
+        group->deletes++;
+    else
+        group->puts++;
 }
 
 /* NULL if the time is unknown. */

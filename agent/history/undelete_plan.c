@@ -173,7 +173,9 @@ static bool flush(struct undelete *run, struct usher_error *err)
                                 err->message.next_bytes ? ", or " : "");
     while (at < run->batch_count) {
         size_t count = step < run->batch_count - at ? step : run->batch_count - at;
-        enum undelete_outcome outcome = (run->is_writing ? commit : examine)(run, &run->batch[at], count, err);
+        struct undelete_key *keys = &run->batch[at];
+        enum undelete_outcome outcome =
+            run->is_writing ? commit(run, keys, count, err) : examine(run, keys, count, err);
 
         if (outcome == OUTCOME_TOO_LARGE && count == 1) {
             run->batch[at].verdict = UNDELETE_TOO_LARGE;

@@ -123,9 +123,9 @@ static void advise_unread(struct message *message, const struct restore_facts *f
 static void add_relatives(struct message *message, const struct restore_members *members)
 {
     for (size_t i = 0; i < members->relative_count; i++)
-        message_seen(message, "%s%s belongs to cluster %" PRIx64 ", which has %s quorum", i > 0 ? "; " : "",
+        message_seen(message, "%s%s belongs to cluster %" PRIx64 ", which has %s", i > 0 ? "; " : "",
                      members->relatives[i].url, members->relatives[i].cluster.value,
-                     members->relatives[i].serves ? "a" : "no");
+                     members->relatives[i].serves ? "a quorum" : "no quorum");
     if (members->relative_count == 0)
         message_seen(message, "no agent of such a cluster responds");
 }
@@ -202,11 +202,13 @@ static void advise_clients(struct message *message, const struct restore_run *ru
         return;
     world->host.read_etcd_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
     tokens = etcd_flags_value(&flags, FLAG_AUTH_TOKEN);
-    if (strncmp(tokens, "jwt", strlen("jwt")) != 0)
-        message_append(
-            message,
-            ". %sestart all clients that were logged in: requests with a simple token of the old cluster time out",
-            tokens[0] != '\0' ? "R" : "Unless etcd uses JWT, r");
+    if (strncmp(tokens, "jwt", strlen("jwt")) == 0)
+        return;
+    if (tokens[0] != '\0')
+        message_append(message, ". Restart all clients that were logged in");
+    else
+        message_append(message, ". Unless etcd uses JWT, restart all clients that were logged in");
+    message_append(message, ": requests with a simple token of the old cluster time out");
 }
 
 static void add_result(struct message *message, const struct restore_run *run)

@@ -89,19 +89,34 @@ static void add_empty_slot(struct set_record *record, const char *name)
     record->slot_count++;
 }
 
+static void mark_slot(const char *name, bool is_left, struct set_record *record)
+{
+    bool is_listed = false;
+
+    for (size_t i = 0; i < record->slot_count; i++) {
+        struct record_slot *slot = &record->slots[i];
+        if (strcmp(slot->name, name) != 0)
+            continue;
+        is_listed = true;
+        if (is_left)
+            slot->has_left = true;
+        else
+            slot->is_empty = true;
+    }
+    if (!is_listed && !is_left)
+        add_empty_slot(record, name);
+}
+
 bool record_json_mark_slots(const json_t *names, bool is_left, struct set_record *record)
 {
     bool is_read = true;
 
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = json_string_value(json_array_get(names, i));
-        bool is_listed = false;
-        is_read &= name != NULL;
-        for (size_t k = 0; name != NULL && k < record->slot_count; k++)
-            if (strcmp(record->slots[k].name, name) == 0)
-                is_listed = *(is_left ? &record->slots[k].has_left : &record->slots[k].is_empty) = true;
-        if (name != NULL && !is_listed && !is_left)
-            add_empty_slot(record, name);
+        if (name != NULL)
+            mark_slot(name, is_left, record);
+        else
+            is_read = false;
     }
     return is_read;
 }

@@ -251,7 +251,7 @@ static void read_flags(enum settings_command command, int argc, char *const argv
                        struct settings *settings, struct usher_error *problems)
 {
     struct option options[SPELLING_COUNT + 1] = {0}, *option = options;
-    int index = 0, found, at, reported = 0;
+    int index = 0, found, reported = 0;
 
     for (size_t i = 0; i < SPELLING_COUNT; i++) {
         bool is_switch = settings_table[i % SETTING_COUNT].value_name == NULL;
@@ -261,7 +261,7 @@ static void read_flags(enum settings_command command, int argc, char *const argv
     }
     optind = 0; /* resets getopt: a process may read settings more than once */
     opterr = 0;
-    while (at = optind > 0 ? optind : 1, (found = getopt_long(argc, argv, "-:", options, &index)) != -1) {
+    for (int at = 1; (found = getopt_long(argc, argv, "-:", options, &index)) != -1; at = optind) {
         if (found == 1) { /* a positional argument */
             take_argument(command, optarg, settings, problems);
         } else if (found == ':') {

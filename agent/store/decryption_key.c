@@ -29,12 +29,17 @@ static bool read_keys(int fd, bool stops_at_key, const struct store_limits *limi
 
     patient.silence_ms = WAIT_MS;
     for (size_t count = 0; is_good && !is_over && count < TEXT_BYTES && used < sizeof line; count++) {
-        ssize_t bytes = (is_good = store_file_wait(fd, "the key", &patient, err)) ? read(fd, line + used, 1) : 0;
+        ssize_t bytes;
+
+        is_good = store_file_wait(fd, "the key", &patient, err);
+        if (!is_good)
+            break;
+        bytes = read(fd, line + used, 1);
         if (bytes < 0) {
             is_good = errno == EINTR || errno == EAGAIN || usher_error_set(err, "%s", strerror(errno));
         } else if (bytes > 0 && line[used] != '\n') {
             used += line[used] != '\0' ? 1 : 0;
-        } else if (is_good) {
+        } else {
             line[used] = '\0';
             used = 0;
             is_good = age_private_keys_add(keys, line, err);

@@ -114,7 +114,10 @@ bool store_file_copy(int fd, const struct store_limits *limits, const struct sou
     bool is_good = piece != NULL || usher_error_set(err, "out of memory");
     ssize_t bytes = -1;
 
-    while (is_good && bytes != 0 && (is_good = store_file_wait(fd, to->name, limits, err))) {
+    while (is_good && bytes != 0) {
+        is_good = store_file_wait(fd, to->name, limits, err);
+        if (!is_good)
+            break;
         bytes = read(fd, piece, PIECE_BYTES);
         if (bytes > 0)
             is_good = to->take(to->self, piece, (size_t)bytes, err);

@@ -135,7 +135,12 @@ static bool open_single(struct backup *backup, struct usher_error *err)
     struct snapshot_name name = {0};
     bool has_our_name = snapshot_name_read(slash != NULL ? slash + 1 : path, &name);
 
-    path[slash == NULL ? 0 : slash == path ? 1 : slash - path] = '\0';
+    if (slash == NULL)
+        path[0] = '\0';
+    else if (slash == path)
+        path[1] = '\0'; /* the root directory keeps its slash */
+    else
+        *slash = '\0';
     backup->folder.is_single = false;
     request->store->location = backup->folder;
     return set_snapshots(&backup->timeline, &name, 1, err) &&
