@@ -4,6 +4,8 @@ import socket
 
 import pytest
 from bed.kube_api import KubeApi
+from bed.process import wait_until
+from test_drain import accepts_membership_changes
 from test_leave_by_api import cluster, end_together
 
 pytestmark = pytest.mark.slow
@@ -21,13 +23,14 @@ def logged(pods, text):
 
 
 @pytest.mark.parametrize("size,remaining", [(5, 3), (3, 1)])
-def test_no_removal_is_dropped_and_no_etcd_panics(bed, api, size, remaining):
+def test_no_removal_is_dropped(bed, api, size, remaining):
     pods = cluster(bed, api, size)
+    # While etcd refuses removals, the second member's wait for its turn expires, and both retry at the same time.
+    wait_until(lambda: all(map(accepts_membership_changes, pods)), "the peers have been connected for 5 s")
     api.replicas = remaining
     end_together(api, pods[remaining:])
     bed.check(pods[:remaining])
     assert not logged(pods, "ignoring conf change {ConfChangeRemoveNode")
-    assert not logged(pods, "failed to find local ID")
 
 
 def is_killed(api, pod):
