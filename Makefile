@@ -63,33 +63,33 @@ endif
 
 # The output of protoc-c is shared by all flavours. It is included with -isystem to suppress warnings in generated code.
 GENERATED := build/generated
-ALL_CPPFLAGS := -D_GNU_SOURCE -Iinclude -isystem $(GENERATED) $(PACKAGE_CFLAGS) $(CPPFLAGS)
+ALL_CPPFLAGS := -D_GNU_SOURCE -Iinclude -Iagent -isystem $(GENERATED) $(PACKAGE_CFLAGS) $(CPPFLAGS)
 ALL_CFLAGS := -std=c17 $(OPTIMIZE) -g $(WARNINGS) $(if $(filter 1,$(WERROR)),-Werror) $(HARDENING) $(FLAVOUR_FLAGS) $(CFLAGS)
 ALL_LDFLAGS := $(LINK_HARDENING) $(FLAVOUR_FLAGS) $(LDFLAGS)
 LIBRARIES := $(PACKAGE_LIBS) -lcrypt -lresolv -lpthread
 # Absolute paths let the tests run from any directory. Helpers shared by a directory's tests are in that directory.
-TEST_FLAGS := -DUSHER_WIRE_DIR=\"$(CURDIR)/tests/wire\" -DUSHER_TESTS_DIR=\"$(CURDIR)/tests\"
+TEST_FLAGS := -Itests -Itests/unit -DUSHER_WIRE_DIR=\"$(CURDIR)/tests/wire\" -DUSHER_TESTS_DIR=\"$(CURDIR)/tests\"
 # There are over a hundred test programs, and gold links each in a third of the time.
 TEST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
 
 # --- build ---
-DIRECTORIES := core util settings record disk http store etcd kube join sidecar serve operate import history world status command
-SOURCES := $(foreach name,$(DIRECTORIES),$(sort $(wildcard agent/$(name)/*.c agent/$(name)/*/*.c)))
+SOURCES := $(filter-out agent/main.c agent/launcher/%,$(sort $(wildcard agent/*.c agent/*/*.c agent/*/*/*.c agent/*/*/*/*.c)))
 OBJECTS := $(SOURCES:%.c=$(BUILD)/%.o) $(BUILD)/etcd_calls.pb-c.o
 LIBRARY := $(BUILD)/libusher.a
 PROGRAMS := $(BUILD)/etcd-usher $(BUILD)/etcd-usher-exec
 
-UNIT_SOURCES := $(sort $(wildcard tests/unit/*.c))
+UNIT_SOURCES := $(sort $(wildcard tests/unit/*.c tests/unit/*/*.c))
 WIRE_SOURCES := $(sort $(wildcard tests/wire/*.c))
 MODEL_SOURCES := $(sort $(wildcard tests/model/*.c))
 SIM_SOURCES := $(sort $(wildcard tests/sim/*.c))
 STUB_SOURCES := $(sort $(wildcard tests/stubs/*.c))
 FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/*.c))
 objects_of = $(patsubst %.c,$(BUILD)/%.o,$(1))
-programs_of = $(patsubst tests/$(1)/%.c,$(BUILD)/$(1)/%,$(filter tests/$(1)/test_%.c,$(2)))
-helpers_of = $(call objects_of,$(filter-out tests/$(1)/test_%.c,$(2)))
-UNIT_TESTS := $(call programs_of,unit,$(UNIT_SOURCES))
-WIRE_TESTS := $(call programs_of,wire,$(WIRE_SOURCES))
+tests_in = $(foreach source,$(1),$(if $(filter test_%,$(notdir $(source))),$(source)))
+programs_of = $(patsubst tests/%.c,$(BUILD)/%,$(call tests_in,$(1)))
+helpers_of = $(call objects_of,$(filter-out $(call tests_in,$(1)),$(1)))
+UNIT_TESTS := $(call programs_of,$(UNIT_SOURCES))
+WIRE_TESTS := $(call programs_of,$(WIRE_SOURCES))
 TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(STUB_SOURCES) $(FUZZ_SOURCES) tests/tools/sample_metrics.c)
 
 .PHONY: help all plugin reference install uninstall deb packages deps tools s3-server cluster-tools image demo test check check-extended lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
@@ -144,7 +144,7 @@ $(BUILD)/agent/%.o: agent/%.c $(BUILD)/flags $(STATIC:=/packages)
 	$(call say,CC,$<)
 	$(Q)$(call compile,$(ALL_CPPFLAGS) $(ALL_CFLAGS))
 
-$(GENERATED)/%.pb-c.c $(GENERATED)/%.pb-c.h: agent/etcd/%.proto | can-build
+$(GENERATED)/%.pb-c.c $(GENERATED)/%.pb-c.h: agent/client/etcd/%.proto | can-build
 	@mkdir -p $(@D)
 	$(call say,GEN,$<)
 	$(Q)protoc-c --proto_path=$(<D) --c_out=$(GENERATED) $<
@@ -152,7 +152,7 @@ $(GENERATED)/%.pb-c.c $(GENERATED)/%.pb-c.h: agent/etcd/%.proto | can-build
 $(BUILD)/%.pb-c.o: $(GENERATED)/%.pb-c.c $(BUILD)/flags
 	$(call say,CC,$<)
 	$(Q)$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) -w -c $< -o $@
-$(BUILD)/agent/etcd/etcd_grpc.o: $(GENERATED)/etcd_calls.pb-c.h
+$(BUILD)/agent/client/etcd/etcd_grpc.o: $(GENERATED)/etcd_calls.pb-c.h
 
 $(BUILD)/tests/%.o: tests/%.c $(BUILD)/flags
 	@mkdir -p $(@D)
@@ -171,12 +171,12 @@ $(BUILD)/etcd-usher: $(BUILD)/agent/main.o $(LIBRARY)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) -Wl,--build-id=none $(LIBRARIES) -o $@ 2>$(BUILD)/link; \
 	status=$$?; grep -vE $(GLIBC_WARNS) $(BUILD)/link >&2; exit $$status
 
-$(BUILD)/unit/%: $(BUILD)/tests/unit/%.o $(call helpers_of,unit,$(UNIT_SOURCES) $(STUB_SOURCES)) $(LIBRARY)
+$(BUILD)/unit/%: $(BUILD)/tests/unit/%.o $(call helpers_of,$(UNIT_SOURCES) $(STUB_SOURCES)) $(LIBRARY)
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(TEST_LINKER) -lcmocka $(LIBRARIES) -o $@
 
-$(BUILD)/wire/%: $(BUILD)/tests/wire/%.o $(call helpers_of,wire,$(WIRE_SOURCES)) $(LIBRARY)
+$(BUILD)/wire/%: $(BUILD)/tests/wire/%.o $(call helpers_of,$(WIRE_SOURCES)) $(LIBRARY)
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(TEST_LINKER) -lcmocka $(LIBRARIES) -o $@
@@ -209,13 +209,13 @@ $(BUILD)/sim: $(call objects_of,$(SIM_SOURCES) $(STUB_SOURCES)) $(LIBRARY)
 
 # The launcher must run in images without libraries, so it is small, static and needs only libc: musl if that is
 # installed, else glibc.
-LAUNCHER_SOURCES := $(sort $(wildcard agent/launcher/*.c)) agent/core/cluster/version.c agent/core/cluster/etcd_flags.c agent/core/cluster/duration.c agent/core/net/url.c # the launcher checks versions, flags, durations and URLs as the agent does
+LAUNCHER_SOURCES := $(sort $(wildcard agent/launcher/*.c)) agent/cluster/version.c agent/cluster/etcd_flags.c agent/cluster/duration.c agent/net/url.c # the launcher checks versions, flags, durations and URLs as the agent does
 LAUNCHER_CC ?= $(if $(filter release debug static,$(FLAVOUR)),$(or $(shell command -v musl-gcc),$(CC)),$(CC))
 LAUNCHER_CFLAGS := -std=c17 -Os -D_GNU_SOURCE -Iinclude $(WARNINGS) $(if $(filter 1,$(WERROR)),-Werror) \
 	-fstack-protector-strong -fno-delete-null-pointer-checks -fno-strict-overflow -fno-strict-aliasing -fno-asynchronous-unwind-tables \
 	-ffunction-sections -fdata-sections
 LAUNCHER_LDFLAGS := -static -s -Wl,--gc-sections,--build-id=none -Wl,-z,relro,-z,now,-z,noexecstack
-$(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) include/usher/core/join/trial_protocol.h include/usher/serve/control_protocol.h include/usher/core/cluster/version.h include/usher/core/cluster/etcd_releases.h include/usher/core/cluster/etcd_flags.h include/usher/core/cluster/duration.h include/usher/core/net/url.h $(BUILD)/flags
+$(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) include/usher/launcher/trial_protocol.h include/usher/launcher/control_protocol.h include/usher/cluster/version.h include/usher/etcd_releases.h include/usher/cluster/etcd_flags.h include/usher/cluster/duration.h include/usher/net/url.h $(BUILD)/flags
 	$(call say,LD,'$@ (static)')
 	$(Q)$(LAUNCHER_CC) $(LAUNCHER_CFLAGS) $(LAUNCHER_SOURCES) $(LAUNCHER_LDFLAGS) -o $@
 
@@ -228,7 +228,7 @@ compile_commands.json: $(GENERATED)/etcd_calls.pb-c.h FORCE ## write the compila
 		agent/main.c $(call quoted,$(CC) $(ALL_CPPFLAGS) $(COMMIT_FLAG) $(ALL_CFLAGS)) \
 		'$(SOURCES)' $(call quoted,$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS)) \
 		'$(LAUNCHER_SOURCES)' $(call quoted,$(LAUNCHER_CC) $(LAUNCHER_CFLAGS)) \
-		'$(sort $(wildcard tests/*/*.c))' $(call quoted,$(CC) $(ALL_CPPFLAGS) -I{dir} $(ALL_CFLAGS) $(TEST_FLAGS)) >$@
+		'$(sort $(wildcard tests/*/*.c) $(UNIT_SOURCES))' $(call quoted,$(CC) $(ALL_CPPFLAGS) -I{dir} $(ALL_CFLAGS) $(TEST_FLAGS)) >$@
 
 # --- installation ---
 # etcd.service and the sample /etc/etcd.env are installed in share/etcd-usher. In the unit directory, etcd.service would

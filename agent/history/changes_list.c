@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/store/timeline.h"
+#include "usher/backup/continuous/timeline.h"
 #include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/key_text.h"

@@ -1,9 +1,9 @@
 /* What `undelete` and `changes` need to read a backup: a directory for the temporary copy, and standard input. */
 #pragma once
 
-#include "usher/disk/scratch.h"
-#include "usher/operate/admin.h"
-#include "usher/store/store.h"
+#include "usher/volume/scratch.h"
+#include "usher/admin/admin.h"
+#include "usher/backup/store/store.h"
 
 /* The data directory if it is writable, else TMPDIR. In a pod, /tmp may count as memory. */
 const char *scratch_parent(const struct settings *settings);

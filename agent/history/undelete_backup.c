@@ -4,8 +4,8 @@
 
 #include "history_source.h"
 #include "undelete_parts.h"
-#include "usher/disk/snapshot_history.h"
-#include "usher/join/observe.h"
+#include "usher/backup/fold/snapshot_history.h"
+#include "usher/member/join/observe.h"
 
 static bool is_over(void *self, struct usher_error *err)
 {

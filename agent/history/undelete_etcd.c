@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "undelete_parts.h"
-#include "usher/etcd/etcd_wire.h"
+#include "usher/client/etcd/etcd_wire.h"
 #include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
 

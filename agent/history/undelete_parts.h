@@ -5,10 +5,10 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "usher/core/history/undelete_decision.h"
-#include "usher/disk/change.h"
-#include "usher/operate/admin.h"
-#include "usher/store/timeline.h"
+#include "history/rules/undelete_decision.h"
+#include "usher/volume/change.h"
+#include "usher/admin/admin.h"
+#include "usher/backup/continuous/timeline.h"
 
 enum { UNDELETE_BATCH_KEYS = 128 /* etcd's default --max-txn-ops */, UNDELETE_LEASES = 1021 };
 enum { UNDELETE_BUFFER_BYTES = 16 * 1024 * 1024 };

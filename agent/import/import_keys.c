@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "import_parts.h"
-#include "usher/core/fnv1a.h"
+#include "usher/cluster/fnv1a.h"
 
 int import_name_compare(const struct import_name *a, const struct import_name *b)
 {

@@ -6,8 +6,8 @@
 #include <jansson.h>
 
 #include "import_memory.h"
-#include "usher/core/import/import_decision.h"
-#include "usher/operate/admin.h"
+#include "import/rules/import_decision.h"
+#include "usher/admin/admin.h"
 
 /* The v3 prefix of the progress records, which exist until the import completes. The key itself is the claim key, and
  * holds the import's flags. PREFIX/KEY records that KEY was copied, and its digest at that time. */

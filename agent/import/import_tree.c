@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "import_parts.h"
-#include "usher/import/v2_stream.h"
+#include "v2_stream.h"
 
 enum { INDEX_MS = 10 * 1000, TREE_MS = 5 * 60 * 1000 };
 

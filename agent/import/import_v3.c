@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "import_parts.h"
-#include "usher/join/etcd_json.h"
+#include "usher/io/etcd_json.h"
 #include "usher/util/base64.h"
 
 enum { CALL_MS = 10 * 1000, BODY_BYTES = 32 * 1024 * 1024, RECORDS_PER_PAGE = 1000 };

@@ -1,7 +1,7 @@
 /* The response is {"action":"get","node":NODE}, and a NODE has scalar fields and at most one array: "nodes":[NODE,...].
  * `text` holds the open objects, outermost first. An object is parsed and cut off when it closes, so the arrays stay
  * empty. */
-#include "usher/import/v2_stream.h"
+#include "v2_stream.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/cluster/duration.h"
-#include "usher/serve/control_protocol.h"
+#include "usher/cluster/duration.h"
+#include "usher/launcher/control_protocol.h"
 
 static int connect_to_sidecar(void)
 {

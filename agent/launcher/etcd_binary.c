@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/cluster/etcd_releases.h"
-#include "usher/core/cluster/version.h"
-#include "usher/core/join/trial_protocol.h"
+#include "usher/etcd_releases.h"
+#include "usher/cluster/version.h"
+#include "usher/launcher/trial_protocol.h"
 
 enum { QUERY_LIMIT_MS = 5000, OUTPUT_BYTES = 256, VERSION_TEXT_BYTES = 32 };
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/join/trial_protocol.h"
+#include "usher/launcher/trial_protocol.h"
 
 enum { RANK_NONE = 0, RANK_PLAIN, RANK_WARNING, RANK_ERROR, RANK_FATAL, SECRET_BYTES_MIN = 4, FINISH_MS = 2000 };
 

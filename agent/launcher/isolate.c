@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "trial.h"
-#include "usher/core/cluster/etcd_flags.h"
-#include "usher/core/join/trial_protocol.h"
-#include "usher/core/net/url.h"
+#include "usher/cluster/etcd_flags.h"
+#include "usher/launcher/trial_protocol.h"
+#include "usher/net/url.h"
 
 enum trial_setup {
     TRIAL_NOT_POSSIBLE = 0, /* a limit of the launcher, which says nothing about etcd */

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/join/trial_protocol.h"
+#include "usher/launcher/trial_protocol.h"
 
 enum { POLL_MS = 50, LOG_AGAIN_MS = 10 * 1000, TRY_AGAIN_MS = 5 * 1000 };
 

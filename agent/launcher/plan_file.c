@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/join/trial_protocol.h"
+#include "usher/launcher/trial_protocol.h"
 
 const char *plan_directory(void)
 {

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "trial.h"
-#include "usher/core/join/trial_protocol.h"
+#include "usher/launcher/trial_protocol.h"
 
 enum { STEP_MS = 20, NO_TOOL = 127 };
 

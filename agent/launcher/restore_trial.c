@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "trial.h"
-#include "usher/core/join/trial_protocol.h"
+#include "usher/launcher/trial_protocol.h"
 
 enum { REPORT_BYTES = 2 * LOG_LINE_BYTES, URL_TEXT_BYTES = 64, NO_TOOL = 127 };
 

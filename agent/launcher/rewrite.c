@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/core/cluster/etcd_flags.h"
+#include "usher/cluster/etcd_flags.h"
 
 /* True if argv[at] is the flag, as "--flag=v", "-flag=v" or "--flag" "v". Then *out_value points to the value, and
  * *out_span is the number of arguments. */

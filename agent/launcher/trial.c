@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "usher/core/join/trial_protocol.h"
+#include "usher/launcher/trial_protocol.h"
 
 #define TRIAL_DIRECTORY ".usher-trial"
 

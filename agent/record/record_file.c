@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "usher/core/fnv1a.h"
+#include "usher/cluster/fnv1a.h"
 #include "usher/record/record_json.h"
 #include "usher/util/text_file.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "usher/core/cluster/duration.h"
+#include "usher/cluster/duration.h"
 #include "usher/util/typed_text.h"
 
 enum { ENTRY_BYTES = SETTING_TEXT_BYTES + 1 }; /* one more, so that an overlong entry can be detected */

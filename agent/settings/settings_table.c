@@ -4,8 +4,8 @@
 
 #include "settings_history.h"
 #include "settings_parse.h"
-#include "usher/core/cluster/version.h"
-#include "usher/core/sidecar/schedule_decision.h"
+#include "usher/cluster/version.h"
+#include "usher/backup/rules/schedule_decision.h"
 #include "usher/util/age_key.h"
 
 /* --- Settings with a syntax of their own --- */
@@ -80,7 +80,7 @@ static bool set_preference(struct settings *settings, const char *text, struct u
 
 static bool set_restore_from(struct settings *settings, const char *text, struct usher_error *err)
 {
-    /* The store validates the rest (usher/store/location.h). */
+    /* The store validates the rest (usher/backup/store/location.h). */
     if (text[0] != '\0' && strncmp(text, "file:/", 6) != 0 && strncmp(text, "s3://", 5) != 0)
         return usher_error_set(
             err, "s3://BUCKET/PREFIX or file:/DIR for the newest snapshot, or a snapshot's full name, ending in .db");

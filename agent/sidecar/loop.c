@@ -1,13 +1,13 @@
 /* The sidecar's main loop, and the table of its tasks. */
-#include "usher/sidecar/sidecar.h"
+#include "usher/member/tasks/sidecar.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "grace.h"
-#include "usher/core/cluster/record_owner.h"
-#include "usher/disk/wal_header.h"
-#include "usher/join/plan.h"
+#include "usher/member/tasks/grace.h"
+#include "usher/cluster/record_owner.h"
+#include "usher/volume/wal_header.h"
+#include "usher/member/join/plan.h"
 #include "usher/util/log.h"
 
 enum { ITERATION_MS = 1000, ITERATION_LEAVING_MS = 50 };

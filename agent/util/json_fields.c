@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/core/cluster/ids.h"
+#include "usher/cluster/ids.h"
 
 bool json_read_text(const json_t *object, const char *key, char *out, size_t out_bytes)
 {

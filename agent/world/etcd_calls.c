@@ -3,10 +3,10 @@
 #include <stdio.h>
 
 #include "calls.h"
-#include "usher/etcd/etcd_client.h"
-#include "usher/etcd/etcd_wire.h"
-#include "usher/etcd/maintenance.h"
-#include "usher/etcd/probes.h"
+#include "usher/client/etcd/etcd_client.h"
+#include "usher/client/etcd/etcd_wire.h"
+#include "usher/client/etcd/maintenance.h"
+#include "usher/client/etcd/probes.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/log.h"
 

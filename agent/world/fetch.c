@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "usher/disk/data_dir.h"
-#include "usher/disk/password.h"
-#include "usher/store/timeline.h"
+#include "usher/volume/data_dir.h"
+#include "usher/volume/password.h"
+#include "usher/backup/continuous/timeline.h"
 #include "usher/util/log.h"
 #include "usher/util/wake.h"
 

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/core/operate/restore_sources.h"
-#include "usher/disk/data_health.h"
+#include "usher/member/restore/rules/restore_sources.h"
+#include "usher/volume/data_health.h"
 #include "usher/record/record_json.h"
-#include "usher/store/store.h"
+#include "usher/backup/store/store.h"
 #include "usher/util/child.h"
 
 #define OWN_PROGRAM "/proc/self/exe"

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "calls.h"
-#include "usher/etcd/agent_port.h"
-#include "usher/etcd/probes.h"
-#include "usher/etcd/reach.h"
+#include "usher/client/etcd/agent_port.h"
+#include "usher/client/etcd/probes.h"
+#include "usher/client/etcd/reach.h"
 #include "usher/util/net_clients.h"
 
 enum { RESOLVE_MS = 2000 };

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/etcd/etcd_grpc.h"
+#include "client/etcd/etcd_grpc.h"
 
 enum { LONG_MS = 10 * 1000, REPLY_BYTES_MAX = 16 * 1024 * 1024 };
 

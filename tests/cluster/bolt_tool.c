@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "usher/disk/bolt_stream.h"
-#include "usher/disk/data_health.h"
+#include "backup/format/bolt_stream.h"
+#include "usher/volume/data_health.h"
 
 static bool compare(const char *path)
 {

@@ -1,4 +1,4 @@
-"""`etcd-usher explain` knows every reason, event and finding. tests/unit/test_command.c covers preflight's tables."""
+"""`etcd-usher explain` knows every reason, event and finding. tests/unit/cli/test_command.c covers preflight's tables."""
 import re
 import subprocess
 from pathlib import Path
@@ -18,7 +18,7 @@ def event_names():
 
 
 def test_every_printed_name_is_explained(tmp_path):
-    reasons = re.findall(r'X\(\d+, \w+,[\s\\]*"([\w-]+)"', text_of("include/usher/core/reasons/*.h"))
+    reasons = re.findall(r'X\(\d+, \w+,[\s\\]*"([\w-]+)"', text_of("include/usher/reasons/*.h"))
     plugin_findings = re.findall(r"\bfinding ([a-z-]+) (?:note|warn|stop|\"\$severity)", text_of("plugin/src/*.sh"))
     events = event_names()
     assert len(reasons) > 300 and len(events) > 35 and plugin_findings

@@ -1,4 +1,4 @@
-"""Backups with the pod's own identity. Every credential service is a mock on loopback; tests/unit/test_s3_identity.c checks the default addresses."""
+"""Backups with the pod's own identity. Every credential service is a mock on loopback; tests/unit/backup/test_s3_identity.c checks the default addresses."""
 import json
 import socket
 import subprocess

@@ -1,7 +1,7 @@
 /* The age file format and its keys. Each file of the corpus is the text "content", encrypted for the corpus's key. */
 #include <string.h>
 
-#include "../../agent/store/age.h"
+#include "backup/format/age.h"
 #include "targets.h"
 
 struct received {

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "targets.h"
-#include "usher/disk/snapshot_history.h"
+#include "usher/backup/fold/snapshot_history.h"
 
 static bool is_inside(struct byte_view part, struct byte_view whole)
 {

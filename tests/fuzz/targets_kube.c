@@ -2,7 +2,7 @@
 #include <jansson.h>
 
 #include "targets.h"
-#include "usher/kube/kube_objects.h"
+#include "usher/client/kube/kube_objects.h"
 
 static void feed_objects(const char *bytes, size_t length)
 {

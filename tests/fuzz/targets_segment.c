@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "targets.h"
-#include "usher/core/fnv1a.h"
-#include "usher/etcd/etcd_watch.h"
-#include "usher/store/segment.h"
+#include "usher/cluster/fnv1a.h"
+#include "usher/client/etcd/etcd_watch.h"
+#include "backup/continuous/segment.h"
 
 /* Both corpus files have the revisions 5 to 7 of this cluster. */
 enum { CLUSTER = 0xc1, FIRST = 5, LAST = 7 };

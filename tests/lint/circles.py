@@ -15,7 +15,7 @@ STILL_IN_CIRCLES = []
 def objects_of(build, folder):
     """Source -> object. The launcher is linked from its sources at once, so its objects are made here."""
     objects = {}
-    for source in ["agent/main.c"] + sorted(glob.glob("agent/*/**/*.c", recursive=True)):
+    for source in sorted(glob.glob("agent/**/*.c", recursive=True)):
         objects[source] = os.path.join(build, source[:-2] + ".o")
         if source.startswith("agent/launcher/"):
             objects[source] = os.path.join(folder, os.path.basename(source) + ".o")

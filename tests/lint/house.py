@@ -9,9 +9,9 @@ import sys
 FLOOR = {"core": 1, "util": 2, "settings": 3, "record": 3, "disk": 4, "io": 5, "http": 5, "store": 5, "serve": 5, "join": 6, "sidecar": 7, "operate": 7,
          "etcd": 7, "kube": 7, "import": 8, "history": 8, "world": 8, "status": 8, "command": 9, "main": 10}
 # The launcher links libc alone; these words are all that it shares with the sidecar.
-LAUNCHER_MAY_INCLUDE = {"usher/core/net/url.h", "usher/core/cluster/duration.h",
-                        "usher/serve/control_protocol.h", "usher/compiler.h", "usher/core/cluster/version.h", "usher/core/cluster/etcd_releases.h", "usher/core/cluster/etcd_flags.h",
-                        "usher/core/join/trial_protocol.h"}
+LAUNCHER_MAY_INCLUDE = {"usher/net/url.h", "usher/cluster/duration.h",
+                        "usher/launcher/control_protocol.h", "usher/compiler.h", "usher/cluster/version.h", "usher/etcd_releases.h", "usher/cluster/etcd_flags.h",
+                        "usher/launcher/trial_protocol.h"}
 # These know etcd and Kubernetes only as `struct world`, and http not at all.
 BASE = {"core", "util", "settings", "record", "disk"}
 MAY_INCLUDE = {"join": BASE | {"io"}, "serve": BASE, "sidecar": BASE | {"io", "join"}, "operate": BASE | {"io", "join", "store"},

@@ -8,29 +8,29 @@ import glob
 import re
 import sys
 
-HEADER = "include/usher/join/usher.h"
-OBSERVE = "join/observe*.c"
+HEADER = "include/usher/member/usher.h"
+OBSERVE = "member/*/observe*.c"
 # The files under agent/ that may write each field. usher_init() sets the initial values of all.
 OWNERS = {
     "settings": [], "world": [], "record_store": [],
     "observed": [OBSERVE],
-    "applied": ["join/apply.c"],
-    "progress": ["join/join_loop.c"],
-    "other_learner": ["join/usher.c", "sidecar/iteration.c"],
-    "advice": ["join/restore_advice.c"],
-    "restore_wait": ["join/restore_deadline.c"],
-    "question": ["join/question.c"],
+    "applied": ["member/join/apply.c"],
+    "progress": ["member/join/join_loop.c"],
+    "other_learner": ["member/usher.c", "member/tasks/iteration.c"],
+    "advice": ["member/restore/restore_advice.c"],
+    "restore_wait": ["member/restore/restore_deadline.c"],
+    "question": ["member/join/question.c"],
     "is_sidecar": ["sidecar/loop.c"],
-    "has_seen_other_site": ["sidecar/reconcile.c", "sidecar/iteration.c"],
+    "has_seen_other_site": ["member/tasks/reconcile.c", "member/tasks/iteration.c"],
     # The last observation. An admin command adjusts its own instance.
-    "view": [OBSERVE, "operate/*"],
-    "facts": [OBSERVE, "operate/preflight.c"],
-    "record": [OBSERVE, "join/apply_record.c", "operate/migrate.c", "operate/restore_watch.c"],
-    "edited": [OBSERVE, "join/apply_record.c"],
-    "state_file": [OBSERVE, "join/apply*.c"],
-    "state_file_status": [OBSERVE, "join/apply_state.c"],
+    "view": [OBSERVE, "admin/*", "restore/*", "migrate/*", "maintain/defrag.c"],
+    "facts": [OBSERVE, "migrate/preflight.c"],
+    "record": [OBSERVE, "member/join/apply_record.c", "migrate/migrate.c", "restore/restore_watch.c"],
+    "edited": [OBSERVE, "member/join/apply_record.c"],
+    "state_file": [OBSERVE, "member/join/apply*.c"],
+    "state_file_status": [OBSERVE, "member/join/apply_state.c"],
     # Statistics, which no decision reads.
-    "counters": ["join/*", "sidecar/*"],
+    "counters": ["member/*", "*_task.c"],
 }
 
 FIELD = r"\busher(?:->|\.)(\w+)"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "rules.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/member/tasks/rules/leave_decision.h"
 
 enum { OURS = 0xa0, CLUSTER = 0xc1, OTHER_CLUSTER = 0xc2, OTHERS_MAX = 4, KINDS = 12 };
 enum own { OWN_ABSENT, OWN_VOTER, OWN_VOTER_DOWN, OWN_LEARNER, OWNS };

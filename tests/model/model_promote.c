@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "rules.h"
-#include "usher/core/cluster/etcd_answer.h"
-#include "usher/core/cluster/retry_schedule.h"
-#include "usher/core/sidecar/promote_decision.h"
+#include "usher/cluster/etcd_answer.h"
+#include "usher/cluster/retry_schedule.h"
+#include "usher/member/tasks/rules/promote_decision.h"
 
 enum { POLLS = 3 };
 

@@ -25,9 +25,10 @@ from changes import Names, changes, only_code
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build" / os.environ.get("FLAVOUR", "release")
 # The decisions, and what gathers their facts.
-WHERE = ["agent/core/*/*.c", "agent/join/observe*.c", "agent/join/connectivity_watch.c", "agent/join/wait_details.c", "agent/join/apply_record.c",
-         "agent/sidecar/poll.c", "agent/sidecar/dead.c", "agent/sidecar/peers.c", "agent/sidecar/proof.c",
-         "agent/sidecar/member_poll.c", "agent/sidecar/iteration.c", "agent/sidecar/voters.c"]
+WHERE = ["agent/cluster/*.c", "agent/net/*.c", "agent/reasons/*.c", "agent/**/rules/*.c", "agent/member/*/observe*.c",
+         "agent/member/join/connectivity_watch.c", "agent/member/messages/wait_details.c", "agent/member/join/apply_record.c",
+         "agent/member/tasks/poll.c", "agent/member/tasks/dead.c", "agent/member/tasks/peers.c", "agent/member/tasks/proof.c",
+         "agent/member/tasks/member_poll.c", "agent/member/tasks/iteration.c", "agent/member/tasks/voters.c"]
 SAFE_SHARE = 0.8  # of 20; if 95 of 100 are caught, chance alone gives less once in 390 draws, and if 98 are, once in 26,000
 CPU_SECONDS = {"unit": 20, "wire": 20, "model": 120, "sim": 240}  # many times what they need: who takes longer does not end
 WALL_SECONDS = 600
@@ -39,7 +40,7 @@ class Code:
 
     def __init__(self):
         self.text = {path: path.read_text(encoding="utf-8") for pattern in WHERE for path in sorted(ROOT.glob(pattern))}
-        headers = [path.read_text(encoding="utf-8") for path in sorted(ROOT.glob("include/usher/**/*.h"))]
+        headers = [path.read_text(encoding="utf-8") for path in sorted([*ROOT.glob("include/usher/**/*.h"), *ROOT.glob("agent/**/*.h")])]
         names = Names([*headers, *self.text.values()])
         self.lines = []
         for path, text in self.text.items():
@@ -67,9 +68,9 @@ class Tests:
         self.programs = {}
         stubs = sorted((BUILD / "tests" / "stubs").glob("*.o"))
         for family in ("unit", "wire"):
-            objects = sorted((BUILD / "tests" / family).glob("*.o"))
+            objects = sorted((BUILD / "tests" / family).rglob("*.o"))
             helpers = [path for path in objects if not path.name.startswith("test_")] + (stubs if family == "unit" else [])
-            self.programs.update({f"{family}/{path.stem}": [path, *helpers] for path in objects if path not in helpers})
+            self.programs.update({str(path.relative_to(BUILD / "tests").with_suffix("")): [path, *helpers] for path in objects if path not in helpers})
         for family in ("model", "sim"):
             self.programs[family] = sorted((BUILD / "tests" / family).glob("*.o")) + (stubs if family == "sim" else [])
         self.defines, self.needed_by = collections.defaultdict(set), collections.defaultdict(set)
@@ -108,7 +109,7 @@ def compile_text(path, text, target):
 
 def fails(program):
     """As a test does: it says so, dies, or does not end."""
-    family = program.parent.name if program.parent.name in CPU_SECONDS else program.name
+    family = next(part for part in reversed(program.parts) if part in CPU_SECONDS)
     arguments = {"model": ["quick"], "sim": ["-1", "1", "60"]}.get(family, [])
 
     def limit():

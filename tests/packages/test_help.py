@@ -1,4 +1,4 @@
-"""Help, aliases and usage errors of the built program. tests/unit/test_help.c checks the texts."""
+"""Help, aliases and usage errors of the built program. tests/unit/cli/test_help.c checks the texts."""
 import re
 import subprocess
 

@@ -54,7 +54,7 @@ def test_the_compilation_database_has_every_source_with_the_flags_of_the_build(m
     assert (tmp_path / "build/generated/etcd_calls.pb-c.h").exists()
 
     commands = make("-n", "V=1", "all", "test-programs", *variables).splitlines()
-    for source in ("agent/main.c", "agent/core/net/url.c", "agent/launcher/util.c", "tests/unit/test_version.c", "tests/stubs/stub_world.c"):
+    for source in ("agent/main.c", "agent/net/url.c", "agent/launcher/util.c", "tests/unit/cluster/test_version.c", "tests/stubs/stub_world.c"):
         built = shlex.split(next(command for command in commands if f" {source} " in command))
         flags = [word for word in built if word.startswith(("-D", "-U", "-I", "-std", "-W")) and not word.startswith("-Wl,")]
         assert [word for word in entries[source] if word.startswith(("-D", "-U", "-I", "-std", "-W"))] == flags, source

@@ -85,7 +85,7 @@ def test_fedora_builds_once_the_libraries_are_installed(fedora, has_dpkg):
     if has_dpkg:
         fedora.script("dpkg-query", "exit 1")
         fedora.script("apt-get", "exit 1")
-    done = fedora.run("make", "build/release/agent/etcd/etcd_grpc.o")
+    done = fedora.run("make", "build/release/agent/client/etcd/etcd_grpc.o")
     assert (done.returncode, done.stderr) == (0, "")
 
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "defects.h"
-#include "usher/store/location.h"
+#include "usher/backup/store/location.h"
 
 /* The grace period covers the members' head starts, a back-off after earlier faults, and the transfer. */
 enum { CHECK_EVERY_MS = 1000, GRACE_PERIOD_MS = 60 * 1000, SHORT_INTERVAL_MS = 60 * 1000, BACKUPS_MAX = 1024 };

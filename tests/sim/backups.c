@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "defects.h"
-#include "usher/store/location.h"
+#include "usher/backup/store/location.h"
 
 enum { BACKUPS_MAX = 1024 };
 

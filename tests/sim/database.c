@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../agent/disk/bolt_format.h"
+#include "usher/volume/bolt_format.h"
 #include "restore.h"
-#include "usher/core/fnv1a.h"
+#include "usher/cluster/fnv1a.h"
 
 #define DATA_MARK "sim-data "
 

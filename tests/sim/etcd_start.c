@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "defects.h"
-#include "usher/join/plan.h"
+#include "usher/member/join/plan.h"
 #include "usher/util/text_file.h"
 
 enum { PLAN_BYTES = 64 * 1024, RESTORED_INDEX = 5 };

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "sim.h"
-#include "usher/disk/state_file.h"
+#include "usher/volume/state_file.h"
 
 enum { SECOND_MS = 1000, GONE_MS = 120 * 1000, STAYS_OUT_MS = 60 * 1000 };
 

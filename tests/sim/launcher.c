@@ -12,9 +12,9 @@
 #include "defects.h"
 #include "launcher.h"
 #include "restore.h"
-#include "usher/core/cluster/record_restore.h"
-#include "usher/core/join/trial_protocol.h"
-#include "usher/join/plan.h"
+#include "usher/cluster/record_restore.h"
+#include "usher/launcher/trial_protocol.h"
+#include "usher/member/join/plan.h"
 #include "usher/util/text_file.h"
 
 enum {

@@ -19,9 +19,9 @@
 #include <unistd.h>
 
 #include "restore.h"
-#include "usher/disk/data_dir.h"
-#include "usher/disk/snapshot_file.h"
-#include "usher/disk/wal_header.h"
+#include "usher/volume/data_dir.h"
+#include "usher/volume/snapshot_file.h"
+#include "usher/volume/wal_header.h"
 
 enum { REQUESTS_MAX = 256, BACKUPS_MAX = 1024, FIRST_MINOR_THAT_BUMPS = 5, VOLUMES_EVERY_MS = 20 * 1000 };
 

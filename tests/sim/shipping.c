@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "defects.h"
-#include "usher/core/sidecar/shipping_decision.h"
+#include "usher/backup/rules/shipping_decision.h"
 
 /* The grace period covers a handover, and the pause and back-off before a snapshot that closes a gap. */
 enum { CHECK_EVERY_MS = 1000, GRACE_PERIOD_MS = 150 * 1000, RANGES_MAX = 8192, FAULT_PERCENT = 6 };

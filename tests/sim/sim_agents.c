@@ -1,4 +1,4 @@
-/* Simulates what agents report to each other in /status (see agent/etcd/agent_port.c), snapshots, and the write that
+/* Simulates what agents report to each other in /status (see agent/client/etcd/agent_port.c), snapshots, and the write that
  * verifies a restore. */
 #include <jansson.h>
 #include <stdio.h>
@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "defects.h"
-#include "usher/core/operate/rescue_decision.h"
+#include "usher/member/restore/rules/rescue_decision.h"
 #include "usher/record/record_json.h"
 
 enum { STREAM_MS = 3000 };

@@ -1,7 +1,7 @@
 /* Default I/O functions for the simulator and the unit tests, which replace those that they need. */
 #pragma once
 
-#include "usher/join/survey.h"
+#include "usher/member/survey.h"
 
 /* Returns a world without Kubernetes, in which every read and write has an unknown result. There are two exceptions,
  * because an unknown result would block a bootstrap: other agents are absent, and no volume is older than ours. The

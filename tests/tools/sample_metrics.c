@@ -1,7 +1,7 @@
 /* Prints /metrics for a state in which every metric has a sample, so that packaging/help/reference sees all labels. */
 #include <stdio.h>
 
-#include "usher/serve/status_formats.h"
+#include "usher/status/status_formats.h"
 
 int main(void)
 {

@@ -2,7 +2,7 @@
  * must free it. */
 #pragma once
 
-#include "usher/serve/published_status.h"
+#include "usher/status/published_status.h"
 
 enum {
     SCENE_NOW_MS = 100 * 1000,

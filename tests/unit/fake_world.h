@@ -3,9 +3,9 @@
  * `view`. */
 #pragma once
 
-#include "../stubs/stub_world.h"
+#include "stubs/stub_world.h"
 #include "fake_clock.h"
-#include "usher/sidecar/sidecar.h"
+#include "usher/member/tasks/sidecar.h"
 
 struct fake_world {
     struct world world;

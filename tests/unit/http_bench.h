@@ -2,7 +2,7 @@
 #pragma once
 
 #include "fake_server.h"
-#include "usher/http/http_client.h"
+#include "usher/client/http/http_client.h"
 
 /* SHORT_MS is a timeout that a test allows to expire (fake_clock.h). LONG_MS is one that it does not. */
 enum { SHORT_MS = 300, LONG_MS = 60000 };

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/core/join/join_decision.h"
+#include "usher/member/join/rules/join_decision.h"
 
 struct bench {
     struct join_facts facts;

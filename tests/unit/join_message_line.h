@@ -1,8 +1,8 @@
 /* The join's messages as one line, for assertions on their text. */
 #pragma once
 
-#include "usher/join/message.h"
-#include "usher/join/wait_details.h"
+#include "usher/member/messages/message.h"
+#include "usher/member/messages/wait_details.h"
 
 static inline void join_message_line(const struct join_facts *facts, const struct join_decision *decision,
                                      const struct message_details *with, char *out, size_t out_bytes)

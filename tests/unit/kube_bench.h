@@ -11,7 +11,7 @@
 
 #include "fake_tls.h"
 #include "scratch.h"
-#include "usher/kube/kube_client.h"
+#include "usher/client/kube/kube_client.h"
 
 enum { LONG_MS = 60000 };
 

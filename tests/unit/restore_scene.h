@@ -3,7 +3,7 @@
 #pragma once
 
 #include "join_bench.h"
-#include "usher/core/cluster/record_restore.h"
+#include "usher/cluster/record_restore.h"
 
 #define SCENE_ID "0123456789abcdef0123456789abcdef"
 #define SCENE_SHA "5ca1ab1e"

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "fake_clock.h"
-#include "usher/serve/serve.h"
+#include "usher/server/serve.h"
 
 enum { GENEROUS_MS = 60 * 1000 };
 

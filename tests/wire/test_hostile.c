@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "usher/etcd/etcd_wire.h"
+#include "usher/client/etcd/etcd_wire.h"
 #include "usher/util/bounded_text.h"
 
 #define HEADER "\"header\":{\"cluster_id\":\"9\",\"member_id\":\"1\"}"

@@ -10,8 +10,8 @@
 #include <cmocka.h>
 #include <jansson.h>
 
-#include "usher/kube/kube_objects.h"
-#include "usher/kube/kube_record.h"
+#include "usher/client/kube/kube_objects.h"
+#include "usher/client/kube/kube_record.h"
 
 #define DATA_DIR "/var/lib/etcd"
 

@@ -10,9 +10,9 @@
 #include <cmocka.h>
 #include <jansson.h>
 
-#include "../../agent/http/grpc_call.h"
-#include "usher/etcd/etcd_grpc.h"
-#include "usher/etcd/etcd_wire.h"
+#include "client/http/grpc_call.h"
+#include "client/etcd/etcd_grpc.h"
+#include "usher/client/etcd/etcd_wire.h"
 
 struct recorded {
     json_t *root;

@@ -2,12 +2,12 @@
  * survey_agents(). */
 #pragma once
 
-#include "usher/core/cluster/agent_report.h"
-#include "usher/core/cluster/other_cluster.h"
-#include "usher/core/join/join_facts.h"
+#include "usher/cluster/agent_report.h"
+#include "usher/cluster/other_cluster.h"
+#include "usher/cluster/join_facts.h"
 #include "usher/util/deadline.h"
 
-struct volume_report; /* core/operate/rescue_decision.h */
+struct volume_report; /* member/restore/rules/rescue_decision.h */
 
 struct agents_api {
     /* Queries the agent next to each client URL, in parallel, whether or not its etcd runs. */

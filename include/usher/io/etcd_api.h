@@ -1,12 +1,12 @@
 /* Reads of the cluster state, and membership changes. */
 #pragma once
 
-#include "usher/core/cluster/alarms.h"
-#include "usher/core/cluster/cluster_view.h"
-#include "usher/core/cluster/etcd_answer.h"
-#include "usher/core/cluster/member_settings.h"
-#include "usher/core/sidecar/disk_verdict.h"
-#include "usher/core/sidecar/peer_metrics.h"
+#include "usher/cluster/alarms.h"
+#include "usher/cluster/cluster_view.h"
+#include "usher/cluster/etcd_answer.h"
+#include "usher/cluster/member_settings.h"
+#include "usher/cluster/disk_verdict.h"
+#include "usher/cluster/peer_metrics.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
@@ -88,7 +88,7 @@ struct etcd_api {
      * socket); the cluster state is then LIVE_UNKNOWN. */
     USHER_MUST_CHECK bool (*poll)(void *self, const struct poll_request *request, struct deadline deadline,
                                   struct cluster_view *out_view, struct usher_error *err);
-    /* Sends all queries in one parallel round, and fills in their results. join/survey.h has the usual questions. */
+    /* Sends all queries in one parallel round, and fills in their results. member/survey.h has the usual questions. */
     void (*ask)(void *self, struct member_query *queries, size_t count, struct deadline deadline);
     /* Reads one member's local member list, which needs no quorum. It may be stale, so it never justifies adding or
      * removing a member. Returns false if there is no valid response. */

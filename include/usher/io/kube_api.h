@@ -1,8 +1,8 @@
 /* The Kubernetes API. Without one (see `has_kubernetes` in struct world), reads fail and events are dropped. */
 #pragma once
 
-#include "usher/core/cluster/api_facts.h"
-#include "usher/core/join/join_facts.h"
+#include "usher/cluster/api_facts.h"
+#include "usher/cluster/join_facts.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 

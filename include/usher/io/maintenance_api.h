@@ -1,8 +1,8 @@
 /* etcd's maintenance and authentication requests, and raw requests. */
 #pragma once
 
-#include "usher/core/cluster/alarms.h"
-#include "usher/core/cluster/etcd_answer.h"
+#include "usher/cluster/alarms.h"
+#include "usher/cluster/etcd_answer.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/byte_sink.h"
 #include "usher/util/deadline.h"
@@ -48,7 +48,7 @@ struct maintenance_api {
                         struct plain_response *out);
     /* Is etcd's authentication enabled? Sends no credentials. */
     enum tri (*auth_is_enabled)(void *self, const char *address, struct deadline deadline);
-    /* Creates our user and enables authentication (etcd/maintenance.h). */
+    /* Creates our user and enables authentication (client/etcd/maintenance.h). */
     bool (*enable_auth)(void *self, const char *address, struct deadline deadline, struct usher_error *err);
     /* Later calls to this address use a token from the etcd there, if that requires one. */
     void (*renew_token)(void *self, const char *address, struct deadline deadline);

@@ -1,10 +1,10 @@
 /* Probes of names, ports and certificates. */
 #pragma once
 
-#include "usher/core/cluster/certificate_times.h"
-#include "usher/core/cluster/probe_result.h"
-#include "usher/core/join/join_facts.h"
-#include "usher/core/net/tcp_clients.h"
+#include "usher/cluster/certificate_times.h"
+#include "usher/cluster/probe_result.h"
+#include "usher/cluster/join_facts.h"
+#include "usher/net/tcp_clients.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 

@@ -5,8 +5,8 @@
  * No function is NULL. Every call has a deadline, and leaves its outputs untouched on failure. Not thread-safe. */
 #pragma once
 
-#include "usher/disk/data_dir.h"
-#include "usher/disk/state_file.h"
+#include "usher/volume/data_dir.h"
+#include "usher/volume/state_file.h"
 #include "usher/io/agents_api.h"
 #include "usher/io/clock_api.h"
 #include "usher/io/etcd_api.h"

@@ -4,9 +4,9 @@
 
 #include <jansson.h>
 
-#include "usher/core/cluster/restore_request.h"
-#include "usher/core/cluster/set_record.h"
-#include "usher/core/cluster/taken_snapshot.h"
+#include "usher/cluster/restore_request.h"
+#include "usher/cluster/set_record.h"
+#include "usher/cluster/taken_snapshot.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/error.h"
 

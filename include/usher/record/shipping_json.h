@@ -3,8 +3,8 @@
 
 #include <jansson.h>
 
-#include "usher/core/cluster/ids.h"
-#include "usher/core/cluster/shipping_report.h"
+#include "usher/cluster/ids.h"
+#include "usher/cluster/shipping_report.h"
 #include "usher/util/error.h"
 
 json_t *shipping_progress_new(const struct shipping_progress *progress); /* a new reference; NULL without memory */

@@ -6,10 +6,10 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "usher/core/join/join_facts.h"
-#include "usher/core/sidecar/dead_member.h"
-#include "usher/core/sidecar/defrag_schedule_decision.h"
-#include "usher/core/sidecar/leave_decision.h"
+#include "usher/cluster/join_facts.h"
+#include "usher/member/tasks/rules/dead_member.h"
+#include "usher/maintain/rules/defrag_schedule_decision.h"
+#include "usher/member/tasks/rules/leave_decision.h"
 #include "usher/util/error.h"
 #include "usher/util/log.h"
 
@@ -38,7 +38,7 @@ enum s3_identity_kind {
 };
 
 /* The server for s3://BUCKET/PREFIX. The texts are not validated here; "" = not set. No setting contains the
- * credentials themselves (include/usher/store/store.h). */
+ * credentials themselves (include/usher/backup/store/store.h). */
 struct s3_settings {
     char endpoint[PATH_BYTES], region[PATH_BYTES], cacert[PATH_BYTES], credentials_file[PATH_BYTES];
     char kms_key_id[PATH_BYTES];
@@ -82,7 +82,7 @@ struct secrets_settings {
     char inventory[NAME_BYTES], password_secret[NAME_BYTES], ca_secret[NAME_BYTES], server_secret[NAME_BYTES],
         peer_secret[NAME_BYTES], jwt_secret[NAME_BYTES];
     char hosts[4 * SETTING_TEXT_BYTES]; /* unparsed */
-    /* JSON, unparsed (usher/kube/client_secrets.h) */
+    /* JSON, unparsed (agent/secrets/client_secrets.h) */
     char users[16 * SETTING_TEXT_BYTES], publish[2 * SETTING_TEXT_BYTES];
 };
 
@@ -216,5 +216,5 @@ void settings_print_flags(FILE *to, enum settings_command command, const char *o
 /* Wraps `text` at HELP_COLUMNS. The cursor is at column `indent`, and further lines start there. */
 void help_print_wrapped(FILE *to, const char *text, size_t indent);
 
-/* Parses a duration such as 250ms, 1h30m, 1.5h or 1d (usher/core/cluster/duration.h). */
+/* Parses a duration such as 250ms, 1h30m, 1.5h or 1d (usher/cluster/duration.h). */
 USHER_MUST_CHECK bool duration_parse(const char *text, int64_t *out_ms, struct usher_error *err);

@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "usher/core/net/url.h"
+#include "usher/net/url.h"
 #include "usher/util/message.h"
 
 /* Reads an optional field of the agent's stored JSON, which an older release may not have written. An absent field is

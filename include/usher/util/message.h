@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 #include "usher/compiler.h"
-#include "usher/core/reasons/reason.h"
+#include "usher/reasons/reason.h"
 #include "usher/util/terminal_text.h"
 
 enum {

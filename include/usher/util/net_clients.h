@@ -1,7 +1,7 @@
 /* Reads the connections to the local etcd from the TCP tables of this pod's network namespace (see core/net/). */
 #pragma once
 
-#include "usher/core/net/tcp_clients.h"
+#include "usher/net/tcp_clients.h"
 
 /* The read limit for each file, which covers about ten thousand connections. */
 enum { NET_CLIENTS_FILE_BYTES = 2 * 1024 * 1024 };

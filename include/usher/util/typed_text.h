@@ -1,7 +1,7 @@
 /* Files and values as editors and shells save them. */
 #pragma once
 
-#include "usher/core/cluster/ids.h"
+#include "usher/cluster/ids.h"
 #include "usher/util/text_file.h"
 
 /* Returns the text after its UTF-8 byte-order mark, if it has one. */

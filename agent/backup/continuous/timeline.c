@@ -1,0 +1,346 @@
+/* Carries out what timeline_plan.h decides: resolves the target, and then folds or replays the history. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "timeline_parts.h"
+#include "usher/backup/fold/snapshot_history.h"
+
+/* --- from a target to a cluster and a revision -------------------------------------------------------------------- */
+/* Reads the times in a segment. */
+struct scan {
+    int64_t target_ms;
+    uint64_t before; /* the last revision that was received before the target; 0 = none */
+    bool has_passed; /* a change at or after the target has come */
+    int64_t time_ms; /* of `before` */
+};
+
+static bool scan_change(void *self, const struct change *change, struct usher_error *err)
+{
+    struct scan *scan = self;
+
+    (void)err;
+    scan->has_passed |= change->time_ms >= scan->target_ms;
+    if (scan->has_passed && scan->before == change->revision) /* a revision is restored completely or not at all */
+        scan->before--;
+    if (!scan->has_passed) {
+        scan->before = change->revision;
+        scan->time_ms = change->time_ms;
+    }
+    return true;
+}
+
+static bool resolve_time(struct backup *backup, struct usher_error *err)
+{
+    struct timeline_goal *goal = &backup->goal;
+    struct timeline_moment moment = timeline_locate(&backup->timeline, goal->cluster, goal->time, 0);
+
+    while (moment.next != NULL) {
+        struct scan scan = {.target_ms = backup->request.target.time_ms};
+        const struct change_sink sink = {&scan, scan_change, NULL};
+        bool is_read = backup_read_segment(backup, moment.next, moment.before + 1, UINT64_MAX, &sink, err);
+        if (!is_read && !moment.next->is_unreadable)
+            return false;
+        if (is_read && scan.has_passed) {
+            goal->revision = timeline_last_before(&moment, scan.before);
+            return goal->revision > 0 || backup_refuse_time(backup, moment.existed, err);
+        }
+        moment =
+            timeline_locate(&backup->timeline, goal->cluster, goal->time, is_read ? moment.next->last : moment.before);
+    }
+    goal->revision = moment.existed;
+    if (!moment.is_confirmed)
+        backup_warn_of_end(backup);
+    return (backup->result.has_segments && moment.existed > 0 && !moment.has_later) ||
+           backup_refuse_time(backup, moment.existed, err);
+}
+
+static struct timeline_choice choose_cluster(const struct backup *backup, uint64_t first)
+{
+    const struct timeline_request *request = &backup->request;
+    struct timeline_choice newest;
+
+    if (backup->is_single)
+        return (struct timeline_choice){.cluster = backup->timeline.snapshots[0].name.cluster};
+    if (request->target.revision > 0)
+        return timeline_choose_by_revision(&backup->timeline, request->target.revision, request->cluster);
+    if (request->target.time_ms > 0)
+        return timeline_choose_by_time(&backup->timeline, backup->goal.time, request->cluster);
+    newest = timeline_choose_newest(&backup->timeline);
+    return first == 0 || cluster_id_is_known(newest.rival)
+               ? newest
+               : timeline_choose_by_revision(&backup->timeline, first, newest.cluster);
+}
+
+/* `first` is the revision at which a replay starts, or 0. */
+static bool resolve(struct backup *backup, uint64_t first, struct usher_error *err)
+{
+    const struct timeline_request *request = &backup->request;
+    struct timeline_goal *goal = &backup->goal;
+    struct timeline_choice choice;
+    struct timeline_extent extent;
+
+    goal->time = snapshot_time_from_unix(request->target.time_ms / 1000);
+    choice = choose_cluster(backup, first);
+    if (cluster_id_is_known(choice.rival))
+        return backup_refuse_rivals(backup, choice, err);
+    extent = timeline_extent_of(&backup->timeline, choice.cluster);
+    backup->result.has_segments = extent.has_segments;
+    backup->result.cluster = goal->cluster = choice.cluster;
+    goal->is_minimum = !backup_has_target(backup);
+    goal->revision = goal->is_minimum ? extent.newest : request->target.revision;
+    if (request->target.time_ms > 0 && !resolve_time(backup, err))
+        return false;
+    if (request->confirmed > 0 && request->confirmed < goal->revision && request->target.revision == 0) {
+        goal->revision = request->confirmed;
+        goal->is_minimum = false;
+    }
+    return true;
+}
+
+/* Reads snapshots until one reaches the goal, and leaves that at backup->path. */
+static bool find_base(struct backup *backup, struct usher_error *err)
+{
+    for (;;) {
+        const struct timeline_plan plan = timeline_plan(&backup->timeline, &backup->goal);
+        enum reason reason;
+        if (plan.base == NULL)
+            return backup_refuse_plan(backup, &plan, err);
+        if (plan.base == backup->copied)
+            break;
+        if (backup_read_snapshot(backup, plan.base, err))
+            continue;
+        reason = backup->request.store->result.reason;
+        if (reason == REASON_STORE_INCOMPLETE || reason == REASON_STORE_DAMAGED || reason == REASON_STORE_UNSUPPORTED)
+            backup_advise_earlier(backup, plan.base, err);
+        return false;
+    }
+    if (backup->goal.is_minimum && (backup->copied->revision > backup->goal.revision || !backup->result.has_segments))
+        backup->goal.revision = backup->copied->revision;
+    return true;
+}
+
+static struct backup *begin(const struct timeline_request *request, struct usher_error *err)
+{
+    struct backup *backup = calloc(1, sizeof *backup);
+
+    if (backup == NULL)
+        usher_error_set(err, "out of memory");
+    else
+        backup->request = *request;
+    return backup;
+}
+
+static void end(struct backup *backup)
+{
+    if (backup->path[0] != '\0')
+        (void)unlink(backup->path);
+    backup_close(backup);
+    free(backup);
+}
+
+/* --- the fold ----------------------------------------------------------------------------------------------------- */
+static bool replay_segments(void *self, uint64_t first, uint64_t last, const struct change_sink *sink,
+                            struct usher_error *err)
+{
+    struct backup *backup = self;
+    struct timeline_chain chain = {.cluster = backup->goal.cluster, .reached = first - 1};
+
+    for (backup->result.segment_count = 0; chain.reached < last; backup->result.segment_count++) {
+        uint64_t next = chain.reached + 1;
+        struct timeline_segment *segment = timeline_chain_next(&backup->timeline, &chain);
+        if (segment == NULL)
+            return backup_refuse_replay(backup, next, 0, err);
+        if (!backup_read_segment(backup, segment, next, last, sink, err))
+            return false;
+    }
+    return true;
+}
+
+static bool is_cancelled(void *self, struct usher_error *err)
+{
+    const struct backup *backup = self;
+
+    return store_should_abort(backup->request.limits, err);
+}
+
+static bool fold(struct backup *backup, struct usher_error *err)
+{
+    uint64_t base = backup->copied->revision, target = backup->goal.revision;
+    const struct change_source later = {backup, replay_segments};
+    const struct change_sink discard = {&(struct scan){0}, scan_change, NULL};
+    const struct fold_request request = {.base_path = backup->path,
+                                         .later = target > base ? &later : NULL,
+                                         .revision = target,
+                                         .out_path = backup->path,
+                                         .cancel = {backup, is_cancelled},
+                                         .out_unknown_ttls = &backup->result.unknown_ttls};
+
+    backup->result.segment_count = 0;
+    backup->result.revision = target;
+    backup->result.newest = timeline_extent_of(&backup->timeline, backup->goal.cluster).newest;
+    backup->result.is_folded = target != base;
+    if (backup->path[0] == '\0')
+        return replay_segments(backup, base + 1, target, &discard, err);
+    return target == base || snapshot_fold(&request, err);
+}
+
+/* Each corrupt segment leads to a new plan, without it. */
+static bool build(struct backup *backup, struct usher_error *err)
+{
+    size_t unreadable_count;
+
+    do {
+        unreadable_count = backup->unreadable_count;
+        if (find_base(backup, err) && backup_check_one_history(backup, err) && fold(backup, err))
+            return true;
+    } while (backup->unreadable_count > unreadable_count);
+    return false;
+}
+
+/* The time is only shown, so it stays unknown if its segment cannot be read, or was received after the target. */
+static void read_time(struct backup *backup)
+{
+    uint64_t revision = backup->result.revision;
+    struct timeline_chain chain = {.cluster = backup->goal.cluster, .reached = revision - 1};
+    struct timeline_segment *segment = timeline_chain_next(&backup->timeline, &chain);
+    struct scan scan = {.target_ms = backup->request.target.time_ms > 0 ? backup->request.target.time_ms : INT64_MAX};
+    const struct change_sink sink = {&scan, scan_change, NULL};
+    struct usher_error ignored;
+
+    if (segment != NULL && backup_read_segment(backup, segment, revision, revision, &sink, &ignored))
+        backup->result.time_ms = scan.time_ms;
+}
+
+bool timeline_fetch(const struct timeline_request *request, const char *path, struct timeline_result *out,
+                    struct usher_error *err)
+{
+    struct backup *backup = begin(request, err);
+    bool is_done;
+
+    if (backup == NULL)
+        return false;
+    if (path != NULL)
+        snprintf(backup->path, sizeof backup->path, "%s.base", path);
+    is_done = backup_open(backup, err) && resolve(backup, 0, err) && build(backup, err) &&
+              (path == NULL || rename(backup->path, path) == 0 ||
+               usher_error_errno(err, errno, "cannot rename %s", backup->path));
+    if (is_done) {
+        read_time(backup);
+        if (path != NULL && backup->is_single && !backup_has_target(backup))
+            backup_find_continuation(backup);
+        request->store->result = backup->result.stored;
+        *out = backup->result;
+    }
+    end(backup);
+    return is_done;
+}
+
+bool timeline_rewind(const char *path, const char *label, uint64_t revision, const struct store_limits *limits,
+                     struct timeline_result *out, struct usher_error *err)
+{
+    struct snapshot_history history;
+    struct timeline_snapshot snapshot = {0};
+    struct backup backup = {.request = {.limits = limits, .target.revision = revision},
+                            .is_single = true,
+                            .timeline = {.snapshots = &snapshot, .snapshot_count = 1},
+                            .goal.revision = revision,
+                            .copied = &snapshot};
+
+    if (!snapshot_history_read(path, &history, err))
+        return false;
+    snapshot.revision = backup.result.base_revision = history.revision;
+    snapshot.compacted = history.compacted;
+    snprintf(backup.path, sizeof backup.path, "%s", path);
+    snprintf(backup.result.base, sizeof backup.result.base, "%s", label);
+    if (!build(&backup, err))
+        return false;
+    *out = backup.result;
+    return true;
+}
+
+/* --- the replay --------------------------------------------------------------------------------------------------- */
+/* Copies a snapshot that has the changes of `revision`. */
+static bool find_history(struct backup *backup, uint64_t revision, struct usher_error *err)
+{
+    struct timeline_snapshot *snapshot;
+
+    while ((snapshot = timeline_history_of(&backup->timeline, backup->goal.cluster, revision)) != backup->copied &&
+           snapshot != NULL)
+        if (!backup_read_snapshot(backup, snapshot, err))
+            return false;
+    if (snapshot != NULL)
+        return true;
+    return backup_refuse_replay(
+        backup, revision,
+        backup->copied != NULL && backup->copied->compacted >= revision ? backup->copied->compacted + 1 : 0, err);
+}
+
+/* Segments come first, because they have the times. */
+static bool replay_from(struct backup *backup, uint64_t first, const struct change_sink *sink, struct usher_error *err)
+{
+    const struct timeline_goal *goal = &backup->goal;
+    char path[32];
+
+    for (uint64_t last; first <= goal->revision; first = last + 1) {
+        last = timeline_reach(&backup->timeline, goal->cluster, first - 1);
+        last = last < goal->revision ? last : goal->revision;
+        if (last >= first) {
+            if (!replay_segments(backup, first, last, sink, err))
+                return false;
+            continue;
+        }
+        if (!find_history(backup, first, err))
+            return false;
+        last = timeline_gap_end(&backup->timeline, goal->cluster, first);
+        last = last < backup->copied->revision ? last : backup->copied->revision;
+        last = last < goal->revision ? last : goal->revision;
+        snprintf(path, sizeof path, "/proc/self/fd/%d", fileno(backup->hidden));
+        if (!snapshot_history_replay(path, first, last, sink, err))
+            return false;
+    }
+    return true;
+}
+
+/* No snapshot is downloaded if the segments reach the target. */
+static bool find_oldest(struct backup *backup, uint64_t *out, struct usher_error *err)
+{
+    const struct timeline_goal *goal = &backup->goal;
+    uint64_t compacted;
+
+    *out = timeline_run_start(&backup->timeline, goal->cluster, goal->revision);
+    if (*out > 0)
+        return true;
+    if (!find_base(backup, err))
+        return false;
+    compacted = backup->copied->compacted > EMPTY_REVISION ? backup->copied->compacted : EMPTY_REVISION;
+    *out = timeline_run_start(&backup->timeline, goal->cluster, compacted);
+    *out = *out > 0 ? *out : compacted + 1;
+    return true;
+}
+
+bool timeline_replay(const struct timeline_request *request, uint64_t first, const char *directory,
+                     const struct change_sink *sink, uint64_t *out_first, struct usher_error *err)
+{
+    struct backup *backup = begin(request, err);
+    uint64_t oldest = 0;
+    size_t unreadable_count;
+    bool is_done;
+
+    if (backup == NULL)
+        return false;
+    snprintf(backup->path, sizeof backup->path, "%s/.usher-history-%ld.db", directory, (long)getpid());
+    backup->hides_copy = true;
+    is_done = backup_open(backup, err) && resolve(backup, first, err) && find_oldest(backup, &oldest, err);
+    unreadable_count = backup->unreadable_count;
+    first = first == 0 ? oldest : first > EMPTY_REVISION ? first : EMPTY_REVISION + 1;
+    is_done = is_done && replay_from(backup, first, sink, err);
+    if (!is_done && backup->unreadable_count > unreadable_count) /* its checksum comes after its changes */
+        usher_error_next(err, "do not rely on what was listed from that file. Move it out of the location, and run "
+                              "this again: other files may have the same changes");
+    if (is_done)
+        *out_first = first;
+    end(backup);
+    return is_done;
+}

@@ -1,0 +1,243 @@
+#include "usher/backup/rules/snapshot_series.h"
+
+#include <string.h>
+
+int snapshot_name_compare(const void *a, const void *b)
+{
+    const struct snapshot_name *first = a, *second = b;
+
+    if (first->time != second->time)
+        return first->time < second->time ? -1 : 1;
+    return first->revision == second->revision ? 0 : first->revision < second->revision ? -1 : 1;
+}
+
+/* Returns the index of the highest revision; the latest if there is a tie. */
+static size_t find_highest(const struct snapshot_name *names, size_t count)
+{
+    size_t highest = 0;
+
+    for (size_t at = 1; at < count; at++)
+        if (names[at].revision >= names[highest].revision)
+            highest = at;
+    return highest;
+}
+
+enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at,
+                                            size_t *out_other)
+{
+    struct cluster_id cluster;
+    size_t other = count;
+
+    if (count == 0)
+        return SNAPSHOT_NEWEST_UNKNOWN;
+    cluster = names[count - 1].cluster;
+    *out_at = count - 1;
+    for (size_t at = count; at-- > 0;) {
+        if (!cluster_id_equals(names[at].cluster, cluster)) {
+            if (other == count)
+                other = at;
+        } else if (other < count) { /* this cluster wrote both before and after the other one */
+            *out_other = other;
+            return SNAPSHOT_NEWEST_OF_TWO;
+        }
+    }
+    other = find_highest(names, count);
+    if (names[other].revision <= names[*out_at].revision)
+        return SNAPSHOT_NEWEST_FOUND;
+    *out_other = other;
+    return SNAPSHOT_NEWEST_LACKS_WRITES;
+}
+
+/* A cluster that is bootstrapped again with the same token and URLs has the same ID, but a lower revision. */
+enum location_verdict snapshot_series_judge(const struct location_facts *facts, const struct snapshot_name *names,
+                                            size_t count, size_t *out_at)
+{
+    bool is_empty = facts->revision == EMPTY_REVISION;
+
+    if (facts->was_restored || (facts->record->state == RECORD_CLUSTER && facts->record->replaced_count > 0))
+        return LOCATION_OURS;
+    for (size_t at = count; at-- > 0;) {
+        if (cluster_id_equals(names[at].cluster, facts->cluster) && (!is_empty || names[at].revision <= EMPTY_REVISION))
+            return LOCATION_OURS;
+        if (names[at].revision > EMPTY_REVISION) {
+            *out_at = at;
+            return is_empty ? LOCATION_FOREIGN : LOCATION_SHARED;
+        }
+    }
+    return LOCATION_OURS;
+}
+
+/* --- retention ---------------------------------------------------------------------------------------------------- */
+/* The indexes of the held snapshots: at most one for each replaced cluster. */
+struct held {
+    size_t count, at[FORGOTTEN_MAX];
+};
+
+/* Converts a name's digits to seconds since 1970. The year starts in March here, so that the leap day comes last. */
+static int64_t seconds_of(uint64_t time)
+{
+    int64_t month = (int64_t)(time / 100000000 % 100), year = (int64_t)(time / 10000000000) - (month <= 2 ? 1 : 0);
+    int64_t day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + (int64_t)(time / 1000000 % 100) - 1;
+    int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + day_of_year - 719468;
+
+    return ((days * 24 + (int64_t)(time / 10000 % 100)) * 60 + (int64_t)(time / 100 % 100)) * 60 +
+           (int64_t)(time % 100);
+}
+
+static bool is_current(const struct snapshot_retention *retention, struct cluster_id cluster)
+{
+    return cluster_id_equals(cluster, retention->verified.cluster);
+}
+
+static bool was_replaced(const struct snapshot_retention *retention, struct cluster_id cluster)
+{
+    const struct set_record *record = retention->record;
+
+    return record != NULL && record->state == RECORD_CLUSTER && is_current(retention, record->cluster) &&
+           set_record_replaced(record, cluster);
+}
+
+/* Revisions compare only within a cluster, so the source must be one of its volumes or a snapshot named with its ID.
+ * A restore to a target may have rewound the snapshot, whose name shows only a lower bound. */
+static bool was_restored(const struct restore_request *restore, const struct snapshot_name *name)
+{
+    static const char digits[] = "0123456789abcdef";
+    char suffix[] = "-0123456789abcdef.db";
+
+    for (unsigned i = 0; i < 16; i++)
+        suffix[1 + i] = digits[name->cluster.value >> (60 - 4 * i) & 0xf];
+    return cluster_id_equals(restore->replaces, name->cluster) && restore->revision >= name->revision &&
+           strstr(restore->location, RESTORE_TARGETED) == NULL &&
+           (strncmp(restore->location, "volume:", strlen("volume:")) == 0 || strstr(restore->location, suffix) != NULL);
+}
+
+/* Returns the digits of a time in RFC 3339, as a snapshot's name has them; 0 if `text` is empty. */
+static uint64_t digits_of(const char *text)
+{
+    uint64_t digits = 0;
+
+    for (const char *at = text; *at != '\0'; at++)
+        if (*at >= '0' && *at <= '9')
+            digits = digits * 10 + (uint64_t)(*at - '0');
+    return digits;
+}
+
+/* Returns how long ago the last restore was. A restore by configuration has no request, but a dated bootstrap claim.
+ * It was no earlier than `before`, a snapshot of a replaced cluster, which stands in if the record has neither. */
+static int64_t since_restore_s(const struct snapshot_retention *retention, const struct snapshot_name *before)
+{
+    const struct set_record *record = retention->record;
+    uint64_t claimed = digits_of(record->claim.time);
+    int64_t at_s = seconds_of(claimed > before->time ? claimed : before->time);
+
+    return seconds_of(retention->verified.time) - (record->restore.at_s > at_s ? record->restore.at_s : at_s);
+}
+
+static bool must_hold(const struct snapshot_retention *retention, const struct snapshot_name *last,
+                      uint64_t last_change)
+{
+    const struct restore_request *restore = &retention->record->restore;
+
+    return (!was_restored(restore, last) || restore->revision < last_change) &&
+           since_restore_s(retention, last) < RETENTION_HOLD_S;
+}
+
+static bool is_in_grace(const struct snapshot_retention *retention, const struct snapshot_name *name)
+{
+    return !retention->is_space_short && was_replaced(retention, name->cluster) &&
+           since_restore_s(retention, name) < RETENTION_GRACE_S;
+}
+
+/* Returns the index of the cluster's snapshot with the highest revision; `count` if it has none. */
+static size_t last_of(const struct snapshot_name *names, size_t count, struct cluster_id cluster)
+{
+    size_t last = count;
+
+    for (size_t i = 0; i < count; i++)
+        if (cluster_id_equals(names[i].cluster, cluster) &&
+            (last == count || names[i].revision >= names[last].revision))
+            last = i;
+    return last;
+}
+
+static struct held find_held(const struct snapshot_retention *retention, const struct snapshot_name *names,
+                             size_t count)
+{
+    struct held held = {0};
+
+    for (size_t i = 0; retention->record != NULL && i < retention->record->replaced_count; i++) {
+        struct cluster_id cluster = retention->record->replaced[i];
+        size_t last = last_of(names, count, cluster);
+
+        if (last < count && was_replaced(retention, cluster) &&
+            must_hold(retention, &names[last], retention->last_changes[i]))
+            held.at[held.count++] = last;
+    }
+    return held;
+}
+
+/* Within a cluster a later snapshot with a lower revision is not newer: one of the two clocks was wrong. */
+static bool supersedes(const struct snapshot_retention *retention, const struct snapshot_name *later,
+                       const struct snapshot_name *earlier)
+{
+    if (cluster_id_equals(later->cluster, earlier->cluster))
+        return later->revision >= earlier->revision;
+    return !is_current(retention, earlier->cluster) &&
+           (is_current(retention, later->cluster) || was_replaced(retention, later->cluster));
+}
+
+/* Unscheduled snapshots must not shorten the history that `keep` scheduled ones would give. Half an interval absorbs
+ * the schedule's delays. */
+static bool is_in_window(const struct snapshot_retention *retention, const struct snapshot_name *name)
+{
+    int64_t window_s = retention->every_s * (int64_t)retention->keep - retention->every_s / 2;
+
+    return retention->every_s > 0 && !retention->is_space_short && is_current(retention, name->cluster) &&
+           seconds_of(retention->verified.time) - seconds_of(name->time) < window_s;
+}
+
+static bool has_aged_out(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
+                         size_t at, const struct held *held)
+{
+    size_t ahead = 0;
+
+    /* Keep any snapshot that is later than the verified one, or that holds more of its cluster's writes. */
+    if (snapshot_name_compare(&names[at], &retention->verified) >= 0 ||
+        !supersedes(retention, &retention->verified, &names[at]) || is_in_grace(retention, &names[at]) ||
+        is_in_window(retention, &names[at]))
+        return false;
+    for (size_t i = 0; i < held->count; i++) {
+        if (held->at[i] == at)
+            return false;
+        ahead += held->at[i] < at && !is_in_grace(retention, &names[held->at[i]]) ? 1 : 0;
+    }
+    for (size_t i = at + 1; i < count && ahead < retention->keep; i++)
+        ahead += supersedes(retention, &names[i], &names[at]) ? 1 : 0;
+    return ahead >= retention->keep;
+}
+
+void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names,
+                               size_t count, bool *out_deletes)
+{
+    const struct held held = find_held(retention, names, count);
+    bool has_verified = false;
+
+    for (size_t i = 0; i < count; i++)
+        has_verified |=
+            is_current(retention, names[i].cluster) && snapshot_name_compare(&names[i], &retention->verified) == 0;
+    for (size_t i = 0; i < count; i++)
+        out_deletes[i] = has_verified && retention->keep > 0 &&
+                         (is_current(retention, names[i].cluster) || was_replaced(retention, names[i].cluster)) &&
+                         has_aged_out(retention, names, count, i, &held);
+}
+
+uint64_t snapshot_retention_oldest_kept(const struct snapshot_name *names, size_t count, const bool *deletes,
+                                        struct cluster_id cluster)
+{
+    uint64_t oldest = UINT64_MAX;
+
+    for (size_t i = 0; i < count; i++)
+        if (!deletes[i] && cluster_id_equals(names[i].cluster, cluster) && names[i].revision < oldest)
+            oldest = names[i].revision;
+    return oldest;
+}

@@ -1,0 +1,391 @@
+#include "usher/backup/rules/timeline_plan.h"
+
+static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
+static uint64_t lower_known(uint64_t a, uint64_t b) { return a == 0 || b < a ? b : a; }
+static int order(uint64_t a, uint64_t b) { return a < b ? -1 : a > b ? 1 : 0; }
+
+int timeline_segment_compare(const void *a, const void *b)
+{
+    const struct timeline_segment *one = a, *other = b;
+
+    if (one->cluster.value != other->cluster.value)
+        return order(one->cluster.value, other->cluster.value);
+    if (one->first != other->first)
+        return order(one->first, other->first);
+    return one->time != other->time ? order(one->time, other->time) : order(one->last, other->last);
+}
+
+/* Unlike cluster_id_equals(), this matches the unknown cluster of a snapshot that another tool named. */
+static bool is_of(const struct timeline_snapshot *snapshot, struct cluster_id cluster)
+{
+    return snapshot->name.cluster.value == cluster.value;
+}
+
+static uint64_t revision_of(const struct timeline_snapshot *snapshot)
+{
+    return snapshot->revision > 0 ? snapshot->revision : snapshot->name.revision;
+}
+
+/* --- clusters ----------------------------------------------------------------------------------------------------- */
+static void extend(struct timeline_extent *extent, uint64_t first, uint64_t last, uint64_t time)
+{
+    extent->oldest = lower_known(extent->oldest, first);
+    extent->newest = higher(extent->newest, last);
+    extent->began = lower_known(extent->began, time);
+    extent->ended = higher(extent->ended, time);
+}
+
+struct timeline_extent timeline_extent_of(const struct timeline *timeline, struct cluster_id cluster)
+{
+    struct timeline_extent extent = {.cluster = cluster};
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        const struct timeline_snapshot *snapshot = &timeline->snapshots[i];
+        if (is_of(snapshot, cluster))
+            extend(&extent, revision_of(snapshot), revision_of(snapshot), snapshot->name.time);
+    }
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        const struct timeline_segment *segment = &timeline->segments[i];
+        if (!cluster_id_equals(segment->cluster, cluster))
+            continue;
+        extend(&extent, segment->first, segment->last, segment->time);
+        extent.has_segments = true;
+    }
+    return extent;
+}
+
+bool timeline_next_cluster(const struct timeline *timeline, struct timeline_extent *extent)
+{
+    struct cluster_id next = {0};
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++)
+        if (timeline->snapshots[i].name.cluster.value > extent->cluster.value)
+            next.value = lower_known(next.value, timeline->snapshots[i].name.cluster.value);
+    for (size_t i = 0; i < timeline->segment_count; i++)
+        if (timeline->segments[i].cluster.value > extent->cluster.value)
+            next.value = lower_known(next.value, timeline->segments[i].cluster.value);
+    if (cluster_id_is_known(next))
+        *extent = timeline_extent_of(timeline, next);
+    return cluster_id_is_known(next);
+}
+
+/* The rules of snapshot_series_newest(), applied to the segments. */
+struct timeline_choice timeline_choose_newest(const struct timeline *timeline)
+{
+    const struct snapshot_name *latest = &timeline->snapshots[timeline->snapshot_count - 1].name;
+    struct timeline_choice choice = {.cluster = latest->cluster};
+    uint64_t newest = timeline_extent_of(timeline, latest->cluster).newest;
+
+    for (struct timeline_extent other = {0}; timeline_next_cluster(timeline, &other);)
+        if (cluster_id_differs(other.cluster, latest->cluster) && (other.ended > latest->time || other.newest > newest))
+            choice.rival = other.cluster;
+    return choice;
+}
+
+static bool ran_together(const struct timeline_extent *one, const struct timeline_extent *other)
+{
+    return one->began < other->ended && other->began < one->ended;
+}
+
+static void add_rival(struct timeline_choice *choice, struct cluster_id rival, struct cluster_id preferred)
+{
+    if (cluster_id_equals(rival, preferred))
+        *choice = (struct timeline_choice){.cluster = preferred};
+    else if (!cluster_id_equals(choice->cluster, preferred))
+        choice->rival = rival;
+}
+
+/* A cluster may have any revision up to its newest, since snapshots can be rewound. Only a restore's bump excludes
+ * that: it shows as a cluster that begins above the end of another. */
+struct timeline_choice timeline_choose_by_revision(const struct timeline *timeline, uint64_t revision,
+                                                   struct cluster_id preferred)
+{
+    struct timeline_extent best = {0};
+    struct timeline_choice choice;
+
+    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
+        if (best.newest < revision ? one.newest >= best.newest : one.newest >= revision && one.newest < best.newest)
+            best = one;
+    choice = (struct timeline_choice){.cluster = best.cluster};
+    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
+        if (cluster_id_differs(one.cluster, best.cluster) && one.newest >= revision &&
+            (one.oldest <= best.newest || ran_together(&one, &best)))
+            add_rival(&choice, one.cluster, preferred);
+    return choice;
+}
+
+struct timeline_choice timeline_choose_by_time(const struct timeline *timeline, uint64_t time,
+                                               struct cluster_id preferred)
+{
+    struct timeline_extent best = {.began = UINT64_MAX};
+    struct timeline_choice choice;
+
+    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
+        if (best.began > time ? one.began < best.began : one.began <= time && one.began > best.began)
+            best = one;
+    choice = (struct timeline_choice){.cluster = best.cluster};
+    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
+        if (cluster_id_differs(one.cluster, best.cluster) && ran_together(&one, &best))
+            add_rival(&choice, one.cluster, preferred);
+    return choice;
+}
+
+/* --- chains of segments ------------------------------------------------------------------------------------------- */
+struct timeline_segment *timeline_chain_next(const struct timeline *timeline, struct timeline_chain *chain)
+{
+    struct timeline_segment *best = NULL;
+
+    for (size_t i = chain->cursor; i < timeline->segment_count; i++) {
+        struct timeline_segment *segment = &timeline->segments[i];
+        bool is_ours = segment->cluster.value == chain->cluster.value;
+        if (segment->cluster.value > chain->cluster.value || (is_ours && segment->first > chain->reached + 1))
+            break;
+        if (is_ours && !segment->is_unreadable && segment->last > chain->reached &&
+            (best == NULL || segment->time < best->time))
+            best = segment;
+        if (best == NULL)
+            chain->cursor = i + 1;
+    }
+    if (best != NULL)
+        chain->reached = best->last;
+    return best;
+}
+
+uint64_t timeline_reach(const struct timeline *timeline, struct cluster_id cluster, uint64_t revision)
+{
+    struct timeline_chain chain = {.cluster = cluster, .reached = revision};
+
+    while (timeline_chain_next(timeline, &chain) != NULL)
+        revision = chain.reached;
+    return revision;
+}
+
+uint64_t timeline_run_start(const struct timeline *timeline, struct cluster_id cluster, uint64_t revision)
+{
+    uint64_t first = 0, last = 0;
+
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        const struct timeline_segment *segment = &timeline->segments[i];
+        if (!cluster_id_equals(segment->cluster, cluster) || segment->first > revision)
+            continue;
+        if (first == 0 || segment->first > last + 1)
+            first = segment->first;
+        last = higher(last, segment->last);
+    }
+    return last >= revision ? first : 0;
+}
+
+uint64_t timeline_gap_end(const struct timeline *timeline, struct cluster_id cluster, uint64_t revision)
+{
+    for (size_t i = 0; i < timeline->segment_count; i++)
+        if (cluster_id_equals(timeline->segments[i].cluster, cluster) && timeline->segments[i].first > revision)
+            return timeline->segments[i].first - 1;
+    return UINT64_MAX;
+}
+
+/* The earliest snapshot of the lowest revision above `revision`: it has the oldest compaction. NULL if none is. */
+static struct timeline_snapshot *snapshot_above(const struct timeline *timeline, struct cluster_id cluster,
+                                                uint64_t revision)
+{
+    struct timeline_snapshot *best = NULL;
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        struct timeline_snapshot *snapshot = &timeline->snapshots[i];
+        if (is_of(snapshot, cluster) && snapshot->name.revision > revision &&
+            (best == NULL || snapshot->name.revision < best->name.revision))
+            best = snapshot;
+    }
+    return best;
+}
+
+static struct timeline_span range_from(const struct timeline *timeline, const struct timeline_snapshot *first)
+{
+    struct timeline_chain chain = {.cluster = first->name.cluster, .reached = first->name.revision};
+    struct timeline_span range = {.first = chain.reached, .first_time = first->name.time};
+    const struct timeline_segment *segment;
+
+    while ((segment = timeline_chain_next(timeline, &chain)) != NULL)
+        range.last_time = segment->time;
+    range.last = chain.reached;
+    range.last_time = higher(range.last_time, range.first_time);
+    return range;
+}
+
+bool timeline_next_span(const struct timeline *timeline, const struct timeline_extent *extent,
+                        struct timeline_span *span)
+{
+    const struct timeline_snapshot *next = snapshot_above(timeline, extent->cluster, span->last);
+
+    if (span->last >= extent->newest)
+        return false;
+    if (next != NULL && (span->last == 0 || next->name.revision == span->last + 1))
+        *span = range_from(timeline, next);
+    else
+        *span = (struct timeline_span){.first = span->last > 0 ? span->last + 1 : extent->oldest,
+                                       .last = next != NULL ? next->name.revision - 1 : extent->newest,
+                                       .is_gap = true};
+    return true;
+}
+
+/* --- two histories of one cluster --------------------------------------------------------------------------------- */
+const struct timeline_snapshot *timeline_went_back(const struct timeline *timeline,
+                                                   const struct timeline_snapshot *base)
+{
+    for (const struct timeline_snapshot *later = base + 1; later < timeline->snapshots + timeline->snapshot_count;
+         later++)
+        if (is_of(later, base->name.cluster) && later->name.revision < base->name.revision)
+            return later;
+    return NULL;
+}
+
+/* Of the segments before another in the list, the one that reaches furthest has all that they share with it. */
+bool timeline_next_overlap(const struct timeline *timeline, const struct timeline_snapshot *base, uint64_t target,
+                           struct timeline_overlap *overlap)
+{
+    while (overlap->cursor < timeline->segment_count) {
+        struct timeline_segment *segment = &timeline->segments[overlap->cursor++], *one;
+        if (!is_of(base, segment->cluster) || segment->is_unreadable || segment->first > target)
+            continue;
+        if (overlap->one == NULL || overlap->other->last > overlap->one->last)
+            overlap->one = overlap->other;
+        overlap->other = segment;
+        one = overlap->one;
+        if (one == NULL || one->last < segment->first)
+            continue;
+        overlap->last = lower_known(lower_known(one->last, segment->last), target);
+        if (overlap->last >= lower_known(base->revision, target) || higher(one->time, segment->time) >= base->name.time)
+            return true;
+    }
+    return false;
+}
+
+/* --- a time as the target ----------------------------------------------------------------------------------------- */
+/* A revision that was shipped twice counts with its earlier time. Once a change is known to be later than `time`, the
+ * segments after it do not count, whatever the clock of their shipper said. */
+static uint64_t received_before(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
+                                uint64_t before)
+{
+    uint64_t late = 0;
+
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        const struct timeline_segment *segment = &timeline->segments[i];
+        if (!cluster_id_equals(segment->cluster, cluster))
+            continue;
+        if (late > before && segment->first > late)
+            break;
+        if (segment->time < time)
+            before = higher(before, segment->last);
+        else if (late <= before)
+            late = segment->last;
+    }
+    return before;
+}
+
+/* Of those that contain the next revision, the one that received it first. */
+static struct timeline_segment *segment_after(const struct timeline *timeline, struct cluster_id cluster,
+                                              uint64_t revision)
+{
+    struct timeline_segment *best = NULL;
+
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        struct timeline_segment *segment = &timeline->segments[i];
+        if (cluster_id_equals(segment->cluster, cluster) && segment->last > revision && !segment->is_unreadable &&
+            (best == NULL || (segment->first <= revision + 1 && segment->time < best->time)))
+            best = segment;
+    }
+    return best;
+}
+
+struct timeline_moment timeline_locate(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
+                                       uint64_t before)
+{
+    struct timeline_moment moment = {.before = received_before(timeline, cluster, time, before)};
+
+    moment.existed = moment.before;
+    moment.next = segment_after(timeline, cluster, moment.before);
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        const struct snapshot_name *name = &timeline->snapshots[i].name;
+        if (!cluster_id_equals(name->cluster, cluster))
+            continue;
+        moment.existed = name->time < time ? higher(moment.existed, name->revision) : moment.existed;
+        moment.is_confirmed |= name->time > time && name->revision >= moment.before;
+    }
+    moment.has_later = timeline_extent_of(timeline, cluster).newest > moment.existed;
+    return moment;
+}
+
+uint64_t timeline_last_before(const struct timeline_moment *moment, uint64_t seen)
+{
+    uint64_t last = higher(higher(seen, moment->before), moment->next->first - 1);
+
+    return seen > 0 || last <= moment->existed ? higher(last, moment->existed) : 0;
+}
+
+/* --- the plan ----------------------------------------------------------------------------------------------------- */
+static bool is_compacted_past(const struct timeline_snapshot *snapshot, const struct timeline_goal *goal)
+{
+    return !goal->is_minimum && snapshot->compacted > goal->revision;
+}
+
+/* An older snapshot would need the same segments and more. `time` 0 = of any time. */
+static struct timeline_snapshot *snapshot_below(const struct timeline *timeline, const struct timeline_goal *goal,
+                                                uint64_t time)
+{
+    struct timeline_snapshot *best = NULL;
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        struct timeline_snapshot *snapshot = &timeline->snapshots[i];
+        if (is_of(snapshot, goal->cluster) && snapshot->name.revision <= goal->revision &&
+            !is_compacted_past(snapshot, goal) && (time == 0 || snapshot->name.time < time) &&
+            (best == NULL || snapshot->name.revision >= best->name.revision))
+            best = snapshot;
+    }
+    return best;
+}
+
+struct timeline_snapshot *timeline_history_of(const struct timeline *timeline, struct cluster_id cluster,
+                                              uint64_t revision)
+{
+    const struct timeline_goal goal = {.cluster = cluster, .revision = revision - 1};
+    struct timeline_snapshot *const candidates[] = {snapshot_above(timeline, cluster, goal.revision),
+                                                    snapshot_below(timeline, &goal, 0)};
+
+    for (size_t i = 0; i < sizeof candidates / sizeof candidates[0]; i++)
+        if (candidates[i] != NULL && (candidates[i]->revision == 0 ||
+                                      (candidates[i]->compacted < revision && candidates[i]->revision >= revision)))
+            return candidates[i];
+    return NULL;
+}
+
+/* An unread snapshot may be ahead of its name, and may have history from before it. */
+static bool may_reach(const struct timeline *timeline, const struct timeline_snapshot *snapshot,
+                      const struct timeline_goal *goal)
+{
+    if (snapshot == NULL)
+        return false;
+    if (snapshot->revision == 0 || (goal->is_minimum && snapshot->name.revision >= goal->revision))
+        return true;
+    return !is_compacted_past(snapshot, goal) &&
+           timeline_reach(timeline, goal->cluster, snapshot->revision) >= goal->revision;
+}
+
+struct timeline_plan timeline_plan(const struct timeline *timeline, const struct timeline_goal *goal)
+{
+    struct timeline_snapshot *const candidates[] = {snapshot_below(timeline, goal, goal->time),
+                                                    snapshot_below(timeline, goal, 0),
+                                                    snapshot_above(timeline, goal->cluster, goal->revision)};
+    const struct timeline_extent extent = timeline_extent_of(timeline, goal->cluster);
+    struct timeline_plan refusal = {.reason = REASON_TIMELINE_OUT_OF_RANGE};
+
+    for (size_t i = 0; i < sizeof candidates / sizeof candidates[0]; i++)
+        if (may_reach(timeline, candidates[i], goal))
+            return (struct timeline_plan){.base = candidates[i]};
+    if (candidates[1] != NULL)
+        refusal.below = timeline_reach(timeline, goal->cluster, revision_of(candidates[1]));
+    for (size_t i = 0; i < timeline->snapshot_count; i++)
+        if (is_of(&timeline->snapshots[i], goal->cluster) && is_compacted_past(&timeline->snapshots[i], goal))
+            refusal.above = lower_known(refusal.above, timeline->snapshots[i].compacted);
+    if (extent.has_segments && refusal.below > 0 && goal->revision <= extent.newest)
+        refusal.reason = REASON_TIMELINE_GAP;
+    return refusal;
+}

@@ -1,0 +1,365 @@
+/* Continuous backup (--snapshot-changes): runs the shipper if it is this member's turn, and tracks how far the cluster
+ * can be restored. A separate process watches and uploads (backup/continuous/shipper.c), so this task never waits for the store. */
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+
+#include "usher/backup/rules/schedule_decision.h"
+#include "usher/backup/rules/shipping_decision.h"
+#include "usher/member/survey.h"
+#include "usher/record/shipping_json.h"
+#include "usher/member/tasks/task.h"
+
+enum {
+    ASK_MS = 500,
+    ELECTION_MS = 3000, /* a longer election only causes a handover */
+    RETRY_MS = 2 * SHIPPING_TURN_MS,
+};
+
+struct shipping_memory {
+    struct shipping_facts facts;
+    struct shipping_others others;
+    struct shipping_lag lag;
+    struct shipping_status status;
+    struct shipping_progress saved;
+    bool is_loaded;
+    int64_t ask_at_ms, ask_all_at_ms, occupied_at_ms;
+    struct shipping_lead lead;
+
+    /* -- our shipper -- */
+    uint64_t started_after;
+    bool is_stopping;
+    bool is_tentative; /* it tries to continue a snapshot from before the first segment, which is no gap if it fails */
+    int64_t active_at_ms, retry_at_ms;
+    struct message failure, warning;
+
+    /* -- unscheduled snapshots -- */
+    uint64_t auth_revision, auth_before_snapshot, snapshots_taken;
+    int64_t read_auth_at_ms, snapshot_at_ms;
+};
+
+/* --- what is stored --- */
+static void merge(struct shipping_memory *memory, struct shipping_progress added)
+{
+    uint64_t shipped = memory->facts.progress.shipped;
+
+    shipping_merge(&memory->facts.progress, &added);
+    if (added.shipped > shipped && added.shipped > added.from) {
+        message_clear(&memory->failure);
+        memory->is_tentative = false;
+    }
+}
+
+/* The same --snapshot-to can mean another store at another site, so a member counts only if it is known to be ours. */
+static bool shares_backup(const struct shipping_memory *memory, const struct iteration *iteration, struct member_id id,
+                          const struct agent_report *reported)
+{
+    const struct usher *usher = iteration->usher;
+
+    return reported->responded && !member_id_equals(id, iteration->id) &&
+           cluster_id_equals(reported->cluster, iteration->cluster) &&
+           reported->changes.location == memory->status.report.location &&
+           (usher->record_store.read == NULL ||
+            (usher->record.state == RECORD_CLUSTER && set_record_has_id(&usher->record, id)));
+}
+
+/* Asks the member `only`, or all if that is 0. */
+static void ask(struct shipping_memory *memory, const struct iteration *iteration, struct member_id only)
+{
+    const struct member_list *list = &iteration->usher->view.list;
+    struct shipping_others *others = &memory->others;
+    struct agent_report reported[MEMBERS_MAX];
+
+    survey_agent(iteration->usher->world, list, only, deadline_in_ms(ASK_MS), reported);
+    others->count = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        if (!shares_backup(memory, iteration, list->members[i].id, &reported[i]))
+            continue;
+        merge(memory, reported[i].changes.progress);
+        others->of[others->count].id = list->members[i].id;
+        others->of[others->count].can_ship = reported[i].changes.can_ship;
+        others->of[others->count++].is_shipping = reported[i].changes.is_shipping;
+    }
+}
+
+/* An unresponsive agent delays the loop, so all are asked often only during a handover. */
+static void ask_others(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    struct member_id shipper = shipping_other_shipper(&memory->others);
+    bool is_settled = memory->facts.shipper.is_running || memory->facts.progress.restorable == 0 ||
+                      memory->facts.progress.has_diverged;
+
+    if (member_id_is_known(shipper)) {
+        if (!iteration_is_due(iteration, &memory->ask_at_ms, SHIPPING_ASK_MS))
+            return;
+        ask(memory, iteration, shipper);
+        if (member_id_is_known(shipping_other_shipper(&memory->others)))
+            return;
+        memory->occupied_at_ms = now_ms;
+    } else if (is_settled && now_ms < memory->ask_all_at_ms) {
+        return;
+    }
+    memory->ask_all_at_ms = now_ms + RETRY_MS;
+    ask(memory, iteration, (struct member_id){0});
+}
+
+static void check_divergence(struct shipping_memory *memory, const struct iteration *iteration)
+{
+    struct message message;
+    uint64_t revision;
+
+    if (!shipping_suspects_divergence(&memory->lead, &memory->facts))
+        return;
+    revision = cluster_view_revision(iteration_poll_all(iteration).view, iteration->cluster);
+    if (!shipping_has_diverged(&memory->lead, revision))
+        return;
+    memory->facts.progress.has_diverged = true;
+    message_set_reason(&message, REASON_SHIPPING_DIVERGED);
+    message_seen(&message, "the backup has revision %" PRIu64 ", and the cluster %" PRIu64, memory->lead.revision,
+                 revision);
+    usher_warn(iteration->usher, REASON_SHIPPING_DIVERGED, "ContinuousBackupDiverged", &message);
+}
+
+static void save(struct shipping_memory *memory, const struct iteration *iteration)
+{
+    const struct shipping_progress *progress = &memory->facts.progress, *saved = &memory->saved;
+    struct usher_error err = {0};
+
+    if (progress->shipped == saved->shipped && progress->restorable == saved->restorable &&
+        progress->auth_revision == saved->auth_revision && progress->has_diverged == saved->has_diverged)
+        return;
+    memory->saved = *progress;
+    if (!shipping_file_write(iteration->usher->settings->data_dir, iteration->cluster, memory->status.report.location,
+                             progress, &err))
+        log_failure(LOG_LEVEL_DEBUG, &err, "cannot save the progress of the continuous backup");
+}
+
+/* --- our shipper --- */
+static void note_failure(struct shipping_memory *memory, const struct iteration *iteration, const struct message *cause)
+{
+    struct message failure = *cause;
+
+    message_prepend(&failure, "%s: ", reason_sentence(REASON_SHIPPING_FAILED));
+    if (failure.next_bytes == 0)
+        message_next(&failure, "%s", reason_remedy(REASON_SHIPPING_FAILED));
+    if (memory->failure.text[0] == '\0')
+        usher_event(iteration->usher, true, "ContinuousBackupFailed", &failure);
+    if (strcmp(failure.text, memory->failure.text) != 0)
+        log_message(LOG_LEVEL_WARN, reason_name(REASON_SHIPPING_FAILED), &failure);
+    memory->failure = failure;
+    memory->is_tentative = false;
+    memory->retry_at_ms = iteration_now_ms(iteration) + RETRY_MS;
+    iteration->usher->counters.shipping_failures++;
+}
+
+static void poll_shipper(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    struct shipper_facts *shipper = &memory->facts.shipper;
+    struct shipper_news news = {0};
+    struct usher_error err = {0};
+
+    world->host.poll_shipper(world->self, &news, &err);
+    if (news.shipped > shipper->position) {
+        shipper->position = news.shipped;
+        merge(memory, (struct shipping_progress){.from = memory->started_after, .shipped = news.shipped});
+    }
+    if (news.shipped > 0 || news.has_failed ||
+        (memory->facts.revision > 0 && memory->facts.revision <= shipper->position))
+        memory->active_at_ms = now_ms;
+    if (news.cannot_continue) {
+        memory->facts.unwatchable = shipper->position;
+        log_message(LOG_LEVEL_INFO, NULL, &err.message);
+    } else if (news.has_failed && !memory->is_stopping) {
+        shipper->is_failing = true;
+        note_failure(memory, iteration, &err.message);
+    }
+    shipper->is_running = news.is_running;
+    shipper->stuck_ms = now_ms - memory->active_at_ms;
+}
+
+/* A run that never got its snapshot belongs to the gap before it. */
+static void note_gap(const struct shipping_memory *memory, const struct iteration *iteration, uint64_t after)
+{
+    const struct shipping_progress *progress = &memory->facts.progress;
+    struct message message;
+
+    if (after == progress->shipped || progress->shipped == 0 || memory->is_tentative ||
+        shipping_lacks_snapshot(progress))
+        return;
+    message_set_reason(&message, REASON_SHIPPING_GAP);
+    message_seen(&message, "revisions %" PRIu64 " to %" PRIu64 " were not uploaded: %s", progress->shipped + 1, after,
+                 progress->shipped <= memory->facts.unwatchable ? "etcd no longer has all of them"
+                                                                : "reading so many would delay etcd's clients");
+    usher_warn(iteration->usher, REASON_SHIPPING_GAP, "ContinuousBackupGap", &message);
+    iteration->usher->counters.shipping_gaps++;
+}
+
+static void start(struct shipping_memory *memory, const struct iteration *iteration, uint64_t after, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    struct usher_error err = {0};
+
+    if (!world->host.begin_shipper(world->self, iteration->cluster, after, &err)) {
+        note_failure(memory, iteration, &err.message);
+        return;
+    }
+    log_line(memory->failure.text[0] == '\0' ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG, reason_name(REASON_SHIPPING_OURS),
+             "%s, after revision %" PRIu64, reason_sentence(REASON_SHIPPING_OURS), after);
+    note_gap(memory, iteration, after);
+    memory->is_tentative = memory->facts.progress.shipped == 0 && after < memory->facts.revision;
+    merge(memory, (struct shipping_progress){.from = after, .shipped = after});
+    memory->facts.shipper = (struct shipper_facts){.is_running = true, .position = after};
+    memory->started_after = after;
+    memory->active_at_ms = now_ms;
+    memory->is_stopping = false;
+}
+
+static void act(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    struct shipping_decision decision = shipping_decide(&memory->facts);
+    struct message cause;
+
+    if (decision.action == SHIPPING_START)
+        start(memory, iteration, decision.after, now_ms);
+    if (decision.action == SHIPPING_START || decision.action == SHIPPING_UNKNOWN || memory->is_stopping)
+        return;
+    if (decision.action == SHIPPING_STOP_STUCK) {
+        message_set(&cause, "it uploaded nothing for %" PRId64 " s", memory->facts.shipper.stuck_ms / 1000);
+        note_failure(memory, iteration, &cause);
+    }
+    log_info("no longer uploading the changes from this member");
+    memory->is_stopping = true;
+    world->host.end_shipper(world->self);
+}
+
+/* --- snapshots --- */
+/* A snapshot contains the users and roles that were seen before it began. */
+static void follow_snapshots(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct usher *usher = iteration->usher;
+    const struct task_status *reported = iteration_last_status(iteration);
+    struct disk_counters counters = {0};
+
+    if (cluster_id_is_known(iteration->cluster) &&
+        schedule_is_current(&reported->last_snapshot, iteration->cluster, &usher->record))
+        merge(memory, (struct shipping_progress){.restorable = reported->last_snapshot.revision});
+    if (usher->counters.snapshots_taken != memory->snapshots_taken) {
+        memory->snapshots_taken = usher->counters.snapshots_taken;
+        memory->snapshot_at_ms = now_ms;
+        merge(memory, (struct shipping_progress){.auth_revision = memory->auth_before_snapshot});
+    }
+    if (memory->facts.revision > 0 && (memory->facts.shipper.is_running || memory->read_auth_at_ms == 0) &&
+        iteration_is_due(iteration, &memory->read_auth_at_ms, memory->facts.every_ms)) {
+        usher->world->etcd.read_disk_counters(usher->world->self, usher->settings->local_endpoint,
+                                              deadline_in_ms(ASK_MS), &counters);
+        if (member_id_equals(counters.member, iteration->id))
+            memory->auth_revision = counters.auth_revision;
+    }
+    if (!reported->is_taking_snapshot)
+        memory->auth_before_snapshot = memory->auth_revision;
+}
+
+static bool wants_snapshot(const struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    int64_t age_s = (int64_t)time(NULL) - iteration_last_status(iteration)->last_snapshot.at_s;
+
+    return shipping_wants_snapshot(&memory->facts, memory->auth_revision,
+                                   memory->snapshot_at_ms == 0 ? INT64_MAX : now_ms - memory->snapshot_at_ms,
+                                   age_s * 1000);
+}
+
+/* --- the iteration --- */
+static void load(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct settings *settings = iteration->usher->settings;
+
+    memory->is_loaded = true;
+    memory->facts.every_ms = memory->status.every_ms = settings->snapshot_changes_ms;
+    memory->facts.others = &memory->others;
+    memory->status.report.location = shipping_location_id(settings->snapshot_to);
+    memory->snapshots_taken = iteration->usher->counters.snapshots_taken;
+    memory->occupied_at_ms = now_ms;
+    if (shipping_file_read(settings->data_dir, iteration->cluster, memory->status.report.location, &memory->saved))
+        memory->facts.progress = memory->saved;
+}
+
+/* An open watch delays etcd's shutdown, so a leave request ends it at once. */
+static void observe(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct usher *usher = iteration->usher;
+    struct shipping_facts *facts = &memory->facts;
+
+    facts->ours = iteration->id;
+    facts->leader = iteration->own.leader;
+    facts->revision = iteration_is_listed(iteration) && iteration_is_serving_voter(iteration)
+                          ? cluster_view_revision(&usher->view, iteration->cluster)
+                          : 0;
+    facts->is_fit = iteration->membership == MEMBERSHIP_VOTER && iteration_without_quorum_ms(iteration) < ELECTION_MS &&
+                    iteration->own.port_accepts != TRI_NO && !iteration->is_corrupt && !iteration->is_stopping &&
+                    iteration->asked == LEAVE_NOT_ASKED && !iteration->state.other_cluster_is_recorded &&
+                    !set_record_replaced(&usher->record, iteration->cluster);
+    facts->is_pausing = now_ms < memory->retry_at_ms;
+}
+
+static void describe(struct shipping_memory *memory, int64_t now_ms)
+{
+    const struct shipping_facts *facts = &memory->facts;
+    struct shipping_status *status = &memory->status;
+
+    status->report.progress = facts->progress;
+    status->report.can_ship = shipping_can_ship(facts) && facts->progress.restorable > 0;
+    status->report.is_shipping = shipping_is_shipping(facts) && !memory->is_stopping;
+    status->shipper = status->report.is_shipping ? facts->ours : shipping_other_shipper(&memory->others);
+    status->lag_ms = shipping_lag_update(&memory->lag, facts, now_ms);
+    status->is_late = shipping_is_late(status->lag_ms, facts->every_ms);
+    if (status->lag_ms == 0 && member_id_is_known(status->shipper) && now_ms >= memory->retry_at_ms + RETRY_MS)
+        message_clear(&memory->failure);
+    if (facts->progress.has_diverged || (status->is_late && memory->failure.text[0] == '\0'))
+        message_set_reason(&memory->warning,
+                           facts->progress.has_diverged ? REASON_SHIPPING_DIVERGED : REASON_SHIPPING_LATE);
+    else
+        memory->warning = memory->failure;
+}
+
+static void run_iteration(void *own, const struct iteration *iteration)
+{
+    struct shipping_memory *memory = own;
+    struct shipping_facts *facts = &memory->facts;
+    int64_t now_ms;
+
+    if (iteration->usher->settings->snapshot_changes_ms == 0)
+        return;
+    now_ms = iteration_now_ms(iteration);
+    if (!memory->is_loaded)
+        load(memory, iteration, now_ms);
+    observe(memory, iteration, now_ms);
+    if (facts->shipper.is_running)
+        poll_shipper(memory, iteration, now_ms);
+    follow_snapshots(memory, iteration, now_ms);
+    if (iteration_has_member_list(iteration) && iteration->asked == LEAVE_NOT_ASKED)
+        ask_others(memory, iteration, now_ms);
+    else if (!facts->is_fit)
+        memory->others.count = 0;
+    check_divergence(memory, iteration);
+    if (member_id_is_known(shipping_other_shipper(&memory->others)) || facts->progress.restorable == 0 ||
+        !facts->is_fit)
+        memory->occupied_at_ms = now_ms;
+    facts->vacant_ms = now_ms - memory->occupied_at_ms;
+    facts->is_pausing = now_ms < memory->retry_at_ms;
+    act(memory, iteration, now_ms);
+    iteration_request_snapshot(iteration, wants_snapshot(memory, iteration, now_ms));
+    save(memory, iteration);
+    describe(memory, now_ms);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct shipping_memory *memory = own;
+
+    out->status.changes = memory->status;
+    out->shipping_warning = &memory->warning;
+}
+
+const struct sidecar_task task_shipping = {run_iteration, report, sizeof(struct shipping_memory)};

@@ -1,0 +1,117 @@
+#include "snapshot_scheduled.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "usher/backup/snapshot/snapshot_location.h"
+#include "usher/backup/rules/schedule_decision.h"
+#include "usher/member/join/observe.h"
+
+enum { PRINT_EVERY_MS = 1000, LIST_MS = 15 * 1000 };
+
+static void print_progress(struct scheduled_run *run)
+{
+    char size[32];
+
+    run->printed_at_ms = monotonic_ms();
+    admin_print(run->admin, SNAPSHOT_PROGRESS_PREFIX "%s %.300s, after %s", run->activity, run->target->path,
+                snapshot_size_text(run->target->bytes, size));
+}
+
+void scheduled_begin(struct scheduled_run *run, const char *activity)
+{
+    if (!run->admin->settings->is_scheduled)
+        return;
+    run->activity = activity;
+    print_progress(run);
+}
+
+void scheduled_note_progress(void *self)
+{
+    struct scheduled_run *run = self;
+
+    if (run->activity != NULL && monotonic_ms() - run->printed_at_ms >= PRINT_EVERY_MS)
+        print_progress(run);
+}
+
+static void describe_foreign(const struct location_facts *facts, const struct store_entry *foreign, uint64_t reached,
+                             struct message *out)
+{
+    char target[48] = "";
+
+    if (reached > foreign->name.revision)
+        snprintf(target, sizeof target, " --to-revision=%" PRIu64, reached);
+    message_seen(out, "this is cluster %" PRIx64 " at revision %" PRIu64 "; %s %s revision %" PRIu64,
+                 facts->cluster.value, facts->revision, foreign->location,
+                 target[0] != '\0' ? "and its segments have" : "has", reached);
+    message_next(out,
+                 "if this cluster should have that data, run `kubectl usher restore --from %s%s`. Otherwise set "
+                 "--snapshot-to (chart: snapshots.to) to a location of its own",
+                 foreign->location, target);
+}
+
+static bool judge(struct scheduled_run *run, const struct location_facts *facts, const struct store_entry *entries,
+                  size_t count, const struct timeline *segments, struct usher_error *err)
+{
+    struct snapshot_name *names = calloc(count + 1, sizeof *names);
+    enum location_verdict verdict;
+    size_t at = 0;
+
+    if (names == NULL)
+        return usher_error_set(err, "out of memory");
+    for (size_t i = 0; i < count; i++) {
+        names[i] = entries[i].name;
+        if (names[i].revision == EMPTY_REVISION) /* until its second snapshot, a new cluster's data is in segments */
+            names[i].revision = timeline_reach(segments, names[i].cluster, EMPTY_REVISION);
+    }
+    verdict = snapshot_series_judge(facts, names, count, &at);
+    free(names);
+    if (verdict == LOCATION_OURS)
+        return true;
+    message_set(&run->warning, "%s",
+                reason_sentence(verdict == LOCATION_SHARED ? REASON_STORE_SHARED : REASON_STORE_FOREIGN));
+    describe_foreign(facts, &entries[at], timeline_reach(segments, entries[at].name.cluster, entries[at].name.revision),
+                     &run->warning);
+    if (verdict == LOCATION_SHARED)
+        return true;
+    usher_error_message(err, &run->warning);
+    return false;
+}
+
+bool scheduled_check_location(struct scheduled_run *run, const struct endpoint_view *member, struct usher_error *err)
+{
+    struct usher *usher = &run->admin->usher;
+    const struct location_facts facts = {.cluster = member->cluster,
+                                         .revision = member->revision,
+                                         .was_restored = cluster_view_was_restored(&usher->view),
+                                         .record = &usher->record};
+    struct store_limits limits;
+    struct store_entry *entries = NULL;
+    struct timeline segments = {0};
+    struct usher_error why = {0};
+    size_t count = 0;
+    bool is_listed, is_accepted;
+
+    if (!usher->settings->is_scheduled || !snapshot_target_is_series(run->target))
+        return true;
+    scheduled_begin(run, "checking");
+    observe_record(usher);
+    if (cluster_id_equals(usher->record.snapshot.cluster, member->cluster) &&
+        schedule_is_stored_in(&usher->record.snapshot, run->target->path))
+        return true;
+    limits = snapshot_limits(run->admin, deadline_in_ms(LIST_MS));
+    /* Write-only credentials are recommended, so a location that cannot be listed must not stop the backups. */
+    is_listed = store_list(run->target->store, &limits, &entries, &count, &why);
+    if (is_listed && count > 0 &&
+        (facts.revision == EMPTY_REVISION || !cluster_id_equals(entries[count - 1].name.cluster, facts.cluster)))
+        is_listed = timeline_list(run->target->store, &limits, &segments, &why);
+    is_accepted = judge(run, &facts, entries, count, &segments, err);
+    if (!is_listed && facts.revision == EMPTY_REVISION)
+        admin_print(run->admin,
+                    "warning: this cluster is empty, and it is unknown whether the location holds another cluster's "
+                    "backups: %s",
+                    why.text);
+    timeline_free(&segments);
+    free(entries);
+    return is_accepted;
+}

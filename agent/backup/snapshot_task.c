@@ -1,0 +1,314 @@
+/* Scheduled snapshots (--snapshot-every, --snapshot-to): decides whether one is due and this member takes it, and
+ * tracks the result. A separate process reads and uploads it (world.h), so this task never waits. */
+#include <string.h>
+#include <time.h>
+
+#include "usher/backup/rules/schedule_decision.h"
+#include "usher/member/join/apply.h"
+#include "usher/member/join/observe.h"
+#include "usher/member/survey.h"
+#include "usher/member/tasks/task.h"
+
+/* A valid snapshot may outlast the interval. One that stalls ends much earlier (SNAPSHOT_STALL_MS). */
+enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000 };
+
+struct snapshot_memory {
+    struct taken_snapshot last; /* the newest known successful snapshot, by any member */
+    bool is_unwritten;          /* we took it, and it is not in the set record yet */
+    bool is_taking;             /* this sidecar is taking a snapshot */
+    bool another_in_progress;
+    struct member_id stores_elsewhere[MEMBERS_MAX]; /* members whose sidecars have another destination; 0 = unused */
+    bool is_due, is_late;
+    bool is_requested;                     /* due outside the schedule, for the continuous backup */
+    bool etcd_stops, etcd_is_unresponsive; /* why we cancelled the snapshot */
+    int64_t due_since_ms, again_at_ms, write_again_at_ms;
+    unsigned failures; /* since the snapshot became due */
+    int64_t failed_at_ms;
+    int64_t blocked_since_ms; /* since when a due snapshot cannot even be attempted; 0 = it can */
+    struct message failure;   /* of our last attempt; empty = it succeeded, or there was none */
+};
+
+/* --- the last known snapshot --- */
+static bool is_at_our_destination(const struct iteration *iteration, const struct taken_snapshot *snapshot)
+{
+    return schedule_is_stored_in(snapshot, iteration->usher->settings->snapshot_to);
+}
+
+static void learn(struct snapshot_memory *memory, const struct iteration *iteration,
+                  const struct taken_snapshot *reported)
+{
+    int64_t every_ms = iteration->usher->settings->snapshot_every_ms;
+
+    if (!schedule_is_current(reported, iteration->cluster, &iteration->usher->record) ||
+        !schedule_is_newer(reported, &memory->last, every_ms, (int64_t)time(NULL)) ||
+        !is_at_our_destination(iteration, reported))
+        return;
+    if (memory->failures == 0) /* a whole round has passed without a failure of ours */
+        message_clear(&memory->failure);
+    memory->last = *reported;
+    memory->is_unwritten = false;
+}
+
+/* Learns of the last snapshot from the set record, and from the other sidecars in case the record is unreadable or
+ * absent. Only the sidecars know whether a snapshot is in progress. */
+static void ask_others(struct snapshot_memory *memory, const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+    const struct world *world = usher->world;
+    struct agent_report reported[MEMBERS_MAX];
+
+    if (usher->record_store.read != NULL && iteration_read_record(iteration) && usher->record.state == RECORD_CLUSTER)
+        learn(memory, iteration, &usher->record.snapshot);
+    memory->another_in_progress = false;
+    survey_agents(world, &usher->view.list, deadline_in_ms(ASK_MS), reported);
+    memset(memory->stores_elsewhere, 0, sizeof memory->stores_elsewhere);
+    for (size_t i = 0; i < usher->view.list.count; i++) {
+        struct member_id id = usher->view.list.members[i].id;
+
+        if (!schedule_is_of_our_set(&usher->record, iteration->id, id))
+            continue;
+        if (reported[i].last_snapshot.at_s > 0 && !is_at_our_destination(iteration, &reported[i].last_snapshot)) {
+            memory->stores_elsewhere[i] = id;
+            continue;
+        }
+        if (schedule_is_of_our_set(
+                &usher->record, iteration->id,
+                reported[i].last_snapshot.member)) /* older sidecars also relay those of other sets */
+            learn(memory, iteration, &reported[i].last_snapshot);
+        memory->another_in_progress |= reported[i].is_taking_snapshot;
+    }
+}
+
+static void write_record(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    struct usher_error err = {0};
+
+    memory->write_again_at_ms = now_ms + WRITE_AGAIN_MS;
+    world->kube.set_interruptible(world->self, true);
+    memory->is_unwritten = !iteration_read_record(iteration) || iteration->usher->record.state != RECORD_CLUSTER ||
+                           !apply_record_snapshot(iteration->usher, &memory->last, &err);
+    world->kube.set_interruptible(world->self, false);
+    if (memory->is_unwritten)
+        log_failure(LOG_LEVEL_DEBUG, &err, "cannot write the last snapshot to the set record, will retry");
+}
+
+/* --- our own snapshot --- */
+static void note_failure(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms,
+                         const struct message *cause)
+{
+    struct message failure = *cause;
+    bool is_new;
+
+    message_prepend(&failure, "%s: ", reason_sentence(REASON_SCHEDULE_FAILED));
+    if (failure.next_bytes == 0)
+        message_next(&failure, "%s", reason_remedy(REASON_SCHEDULE_FAILED));
+    is_new = memory->failures == 0 || strcmp(failure.text, memory->failure.text) != 0;
+    memory->failure = failure;
+    memory->failures++;
+    iteration->usher->counters.snapshots_failed++;
+    memory->failed_at_ms = now_ms;
+    memory->again_at_ms = 0;
+    log_message(LOG_LEVEL_WARN, reason_name(REASON_SCHEDULE_FAILED), &failure);
+    if (is_new)
+        usher_event(iteration->usher, true, "SnapshotFailed", &failure);
+}
+
+static void note_success(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms,
+                         const struct taken_snapshot *taken)
+{
+    memory->last = *taken;
+    memory->last.cluster = iteration->cluster;
+    memory->is_requested = false;
+    iteration->usher->counters.snapshots_taken++;
+    message_clear(&memory->failure);
+    log_info("saved a snapshot: %s, %llu bytes, revision %llu", taken->location, (unsigned long long)taken->bytes,
+             (unsigned long long)taken->revision);
+    if (iteration->usher->record_store.read != NULL)
+        write_record(memory, iteration, now_ms);
+}
+
+static void describe_unresponsive(struct message *out)
+{
+    message_set(out, "the local etcd stopped responding");
+    message_seen(out, "no linearizable read succeeded within etcd's request timeout during the snapshot");
+    message_next(
+        out, "nothing if etcd was being defragmented, which blocks until all reads finish. Otherwise check etcd's log");
+}
+
+/* Cancels the snapshot if it blocks etcd: both a shutdown and a defragmentation wait for open reads. */
+static void cancel_if_blocking(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+
+    memory->etcd_stops |= iteration->asked != LEAVE_NOT_ASKED;
+    memory->etcd_is_unresponsive |=
+        schedule_must_abort(now_ms - iteration->quorum_read_at_ms, observe_election_timeout_ms(iteration->usher));
+    if (memory->etcd_stops || memory->etcd_is_unresponsive)
+        world->host.end_snapshot(world->self);
+}
+
+static void check_result(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    struct taken_snapshot taken = {0};
+    struct usher_error err = {0};
+    enum snapshot_progress progress = world->host.poll_snapshot(world->self, &taken, &err);
+
+    if (progress == SNAPSHOT_RUNNING) {
+        cancel_if_blocking(memory, iteration, now_ms);
+        return;
+    }
+    memory->is_taking = false;
+    /* The command recognizes a restored cluster by its raised revision, which an etcd before 3.5.10 does not have. */
+    if (progress == SNAPSHOT_DONE && err.message.text[0] != '\0' && !iteration->usher->settings->join.restores)
+        usher_warn(iteration->usher, REASON_STORE_SHARED, "SnapshotLocationShared", &err.message);
+    if (memory->etcd_is_unresponsive)
+        describe_unresponsive(&err.message);
+    if (progress == SNAPSHOT_DONE)
+        note_success(memory, iteration, now_ms, &taken);
+    else if (memory->etcd_stops)
+        log_info("cancelled the snapshot because the local etcd is about to stop; another member will take it");
+    else
+        note_failure(memory, iteration, now_ms, &err.message);
+}
+
+static void begin(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct settings *settings = iteration->usher->settings;
+    const struct world *world = iteration->usher->world;
+    int64_t limit_ms = settings->snapshot_every_ms > LIMIT_LEAST_MS ? settings->snapshot_every_ms : LIMIT_LEAST_MS;
+    struct usher_error err = {0};
+
+    log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s, to %s", reason_sentence(REASON_SCHEDULE_OURS),
+             settings->snapshot_to);
+    memory->etcd_stops = memory->etcd_is_unresponsive = false;
+    memory->is_taking = world->host.begin_snapshot(world->self, iteration->id, deadline_in_ms(limit_ms), &err);
+    if (!memory->is_taking)
+        note_failure(memory, iteration, now_ms, &err.message);
+}
+
+/* --- which member takes the snapshot --- */
+static bool may_take(const struct iteration *iteration)
+{
+    return iteration_is_listed(iteration) && iteration_is_serving_voter(iteration) && !iteration->is_stopping &&
+           !iteration->state.other_cluster_is_recorded &&
+           !set_record_replaced(&iteration->usher->record, iteration->cluster);
+}
+
+static struct schedule_decision decide(const struct snapshot_memory *memory, const struct iteration *iteration,
+                                       int64_t now_ms)
+{
+    struct usher *usher = iteration->usher;
+    const struct cluster_facts cluster = iteration_poll_all(iteration);
+    struct schedule_facts facts = {.cluster = &cluster,
+                                   .every_ms = usher->settings->snapshot_every_ms,
+                                   .due_for_ms = now_ms - memory->due_since_ms,
+                                   .is_first = memory->last.at_s == 0,
+                                   .is_requested = memory->is_requested,
+                                   .another_in_progress = memory->another_in_progress,
+                                   .failures = memory->failures,
+                                   .since_failure_ms = now_ms - memory->failed_at_ms};
+
+    for (size_t i = 0; i < MEMBERS_MAX; i++) { /* the list may have changed since the sidecars were queried */
+        const struct member *member = member_list_find(&usher->view.list, memory->stores_elsewhere[i]);
+        if (member != NULL)
+            facts.stores_elsewhere[member - usher->view.list.members] = true;
+    }
+    return schedule_decide(&facts);
+}
+
+/* Returns what keeps every member from even attempting a snapshot, as far as this one can tell; UNKNOWN = nothing. A
+ * lost quorum has its own reports. */
+static enum reason find_obstacle(const struct iteration *iteration)
+{
+    if (iteration->is_corrupt)
+        return REASON_SNAPSHOT_CORRUPT;
+    return may_take(iteration) ? REASON_UNKNOWN : iteration->access;
+}
+
+/* An obstacle that lasts counts as a failed attempt, with the same back-off. */
+static void note_obstacle(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct usher *usher = iteration->usher;
+    struct message cause;
+
+    if (memory->blocked_since_ms == 0)
+        memory->blocked_since_ms = now_ms;
+    if (!schedule_obstacle_is_failure(usher->settings->snapshot_every_ms, now_ms - memory->blocked_since_ms,
+                                      memory->failures, now_ms - memory->failed_at_ms))
+        return;
+    ask_others(memory, iteration);
+    if (!schedule_is_due(&memory->last, usher->settings->snapshot_every_ms, (int64_t)time(NULL)))
+        return;
+    message_set_reason(&cause, find_obstacle(iteration));
+    if (!iteration->is_corrupt && usher->view.endpoints[0].problem[0] != '\0')
+        message_seen(&cause, "%s", usher->view.endpoints[0].problem);
+    note_failure(memory, iteration, now_ms, &cause);
+}
+
+/* Returns true if a snapshot is due according to what is already known. Makes no requests. */
+static bool is_due(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    int64_t every_ms = iteration->usher->settings->snapshot_every_ms, now_s = (int64_t)time(NULL);
+    bool was_due = memory->is_due;
+
+    memory->is_due = memory->is_requested || schedule_is_due(&memory->last, every_ms, now_s);
+    if (memory->is_due && !was_due) {
+        memory->due_since_ms = now_ms;
+        memory->again_at_ms = 0;
+        memory->failures = 0;
+    }
+    memory->is_late = memory->is_due && now_ms - memory->due_since_ms >= every_ms;
+    return memory->is_due;
+}
+
+static void run_iteration(void *own, const struct iteration *iteration)
+{
+    struct snapshot_memory *memory = own;
+    const struct usher *usher = iteration->usher;
+    int64_t now_ms = iteration_now_ms(iteration);
+    struct schedule_decision decision;
+
+    if (usher->settings->snapshot_every_ms == 0)
+        return;
+    memory->is_requested = iteration->snapshot_is_requested;
+    if (memory->is_taking)
+        check_result(memory, iteration, now_ms);
+    if (memory->last.at_s != 0 && !schedule_is_current(&memory->last, iteration->cluster, &usher->record)) {
+        memory->last = (struct taken_snapshot){0}; /* a restore has replaced the cluster whose data we still have */
+        memory->is_unwritten = false;
+    }
+    if (usher->record.state == RECORD_CLUSTER)
+        learn(memory, iteration, &usher->record.snapshot);
+    if (iteration->asked != LEAVE_NOT_ASKED)
+        return;
+    if (memory->is_unwritten && now_ms >= memory->write_again_at_ms)
+        write_record(memory, iteration, now_ms);
+    if (is_due(memory, iteration, now_ms) && !memory->is_taking && find_obstacle(iteration) != REASON_UNKNOWN) {
+        note_obstacle(memory, iteration, now_ms);
+        return;
+    }
+    memory->blocked_since_ms = 0;
+    if (!memory->is_due || memory->is_taking || !may_take(iteration) || now_ms < memory->again_at_ms)
+        return;
+    ask_others(memory, iteration);
+    if (!is_due(memory, iteration, now_ms))
+        return;
+    decision = decide(memory, iteration, now_ms);
+    memory->again_at_ms = now_ms + decision.again_in_ms;
+    if (decision.action == SCHEDULE_TAKE)
+        begin(memory, iteration, now_ms);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct snapshot_memory *memory = own;
+
+    out->status.last_snapshot = memory->last;
+    out->status.is_taking_snapshot = memory->is_taking;
+    out->status.snapshot_is_late = memory->is_late;
+    out->snapshot_failure = &memory->failure;
+}
+
+const struct sidecar_task task_snapshot = {run_iteration, report, sizeof(struct snapshot_memory)};

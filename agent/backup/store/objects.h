@@ -1,0 +1,29 @@
+/* Small objects in a subfolder of a backup location, such as the segments of a continuous backup. They are compressed
+ * with gzip, and encrypted if the store was opened with recipients. Errors, retries and limits are those of store.h. */
+#pragma once
+
+#include "usher/backup/store/store.h"
+#include "usher/util/byte_sink.h"
+
+/* `name` includes its suffix, and is valid during the call. To abort, `visit` sets err and returns false. */
+struct object_visitor {
+    void *self;
+    bool (*visit)(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err);
+};
+
+/* The suffix that this store gives new objects: ".gz" or ".gz.age". */
+const char *store_object_suffix(const struct store *store);
+
+/* Writes the first `bytes` of `fd`, a seekable file, as the object `folder`/`name`. `name` includes the suffix. The
+ * object appears only when it is complete. An existing object is preserved, which is a success. Needs only write
+ * permission. */
+USHER_MUST_CHECK bool store_object_write(struct store *store, const char *folder, const char *name, int fd,
+                                         uint64_t bytes, const struct store_limits *limits, struct usher_error *err);
+/* Decrypts and unpacks an object. Its checksum comes last, so discard what was delivered if the call fails.
+ * After a failure, store_result() has the reason. */
+USHER_MUST_CHECK bool store_object_read(struct store *store, const char *folder, const char *name,
+                                        const struct byte_sink *sink, const struct store_limits *limits,
+                                        struct usher_error *err);
+/* Visits the items directly in `folder` ("" = the location itself), in no particular order. An absent one is empty. */
+USHER_MUST_CHECK bool store_object_list(struct store *store, const char *folder, const struct object_visitor *visitor,
+                                        const struct store_limits *limits, struct usher_error *err);

@@ -1,0 +1,126 @@
+#include "usher/cli/commands.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "usher/volume/password.h"
+#include "usher/util/typed_text.h"
+
+bool command_wants_help(int argc, char *const argv[])
+{
+    for (int i = 1; i < argc; i++)
+        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
+            return true;
+    return argc == 2 && strcmp(argv[1], "help") == 0;
+}
+
+/* An unknown variable is only a warning: other software may set such names, as Kubernetes does for a Service. */
+static void warn_of_typos(void)
+{
+    struct message warning;
+    char meant[64];
+
+    for (char *const *variable = environ; *variable != NULL; variable++) {
+        if (!settings_is_typo(*variable, meant))
+            continue;
+        message_set(&warning, "%.*s is set, but etcd-usher has no such setting", (int)strcspn(*variable, "="),
+                    *variable);
+        message_next(&warning, "did you mean %s?", meant);
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
+}
+
+/* These settings work, but perhaps not as intended. A refusal would stop a cluster that runs with them. */
+static void warn_of_surprises(enum settings_command command, const struct settings *settings)
+{
+    static const char *const switches[] = {"AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"};
+    const char *oddity = command == SETTINGS_FOR_SIDECAR ? password_oddity(&settings->tls) : NULL;
+    bool has_endpoint = settings->s3.endpoint[0] != '\0' || settings->s3.identity == S3_IDENTITY_GKE;
+    struct message warning;
+
+    if (oddity != NULL) {
+        message_set(&warning, "the password of --user %s, so other clients may fail to log in with it", oddity);
+        message_next(&warning, "first set the intended password with `etcdctl user passwd`. Then save exactly that "
+                               "password in the file or Secret, in UTF-8 without a byte-order mark");
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
+    for (size_t i = 0; i < sizeof switches / sizeof switches[0] && has_endpoint && !settings->is_scheduled; i++) {
+        const char *value = getenv(switches[i]);
+        if (value == NULL || typed_text_switch(value) == TRI_NO)
+            continue;
+        message_set(&warning, "%s does not apply to S3, because --s3-endpoint or --s3-identity=gke selects the server",
+                    switches[i]);
+        message_next(&warning, "check that this server is the intended one, or remove one of the two settings");
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
+}
+
+struct settings *command_read_settings(const struct command *command, int argc, char *argv[], enum usher_exit *out_exit)
+{
+    struct settings *settings = calloc(1, sizeof *settings);
+    struct usher_error err = {0};
+
+    if (settings == NULL) {
+        *out_exit = command_out_of_memory(argv[0]);
+        return NULL;
+    }
+    if (!settings_read(command->settings, argc, argv, environ, settings, &err)) {
+        warn_of_typos();
+        *out_exit = command_end(argv[0], err.exit, &err);
+        free(settings);
+        return NULL;
+    }
+    /* The log's `component` is released under the older name. */
+    log_setup(settings->log_format, settings->log_level, command->alias != NULL ? command->alias : command->name);
+    warn_of_typos();
+    warn_of_surprises(command->settings, settings);
+    return settings;
+}
+
+enum usher_exit command_run(const struct command *command, int argc, char *argv[],
+                            enum usher_exit (*run)(const struct settings *settings, const char *name))
+{
+    enum usher_exit result = USHER_EXIT_FAILED;
+    struct settings *settings = command_read_settings(command, argc, argv, &result);
+
+    if (settings != NULL)
+        result = run(settings, argv[0]);
+    free(settings);
+    return result;
+}
+
+void command_harden(void)
+{
+    struct rlimit none = {0, 0};
+
+    prctl(PR_SET_DUMPABLE, 0);
+    setrlimit(RLIMIT_CORE, &none);
+}
+
+enum usher_exit command_end(const char *name, enum usher_exit exit, const struct usher_error *err)
+{
+    char before[64];
+    int fd;
+
+    if (exit == USHER_EXIT_DONE)
+        return exit;
+    snprintf(before, sizeof before, "etcd-usher %s: ", name);
+    message_print(stderr, before, &err->message, "");
+    fd = open("/dev/termination-log", O_WRONLY | O_TRUNC | O_CLOEXEC);
+    if (fd >= 0) {
+        ssize_t written = write(fd, err->text, strnlen(err->text, sizeof err->text));
+        (void)written; /* best effort: the log has the same text */
+        close(fd);
+    }
+    return exit;
+}
+
+enum usher_exit command_out_of_memory(const char *name)
+{
+    return command_end(name, USHER_EXIT_FAILED, &(struct usher_error){.text = "out of memory"});
+}

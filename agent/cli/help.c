@@ -1,0 +1,55 @@
+/* The help and the usage of one command, and `etcd-usher version`. */
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/cli/commands.h"
+#include "usher/util/build_commit.h"
+
+static void print_lines(FILE *to, const char *lines, const char *first_prefix, const char *prefix)
+{
+    for (const char *line = lines; line != NULL; line = strchr(line, '\n') != NULL ? strchr(line, '\n') + 1 : NULL)
+        fprintf(to, "%s%.*s\n", line == lines ? first_prefix : prefix, (int)strcspn(line, "\n"), line);
+}
+
+static void print_usage(FILE *to, const struct command *command)
+{
+    char first[64], further[64];
+    const char *gap = command->usage[0] != '\0' ? " " : "";
+
+    snprintf(first, sizeof first, "usage: etcd-usher %s%s", command->name, gap);
+    snprintf(further, sizeof further, "       etcd-usher %s%s", command->name, gap);
+    print_lines(to, command->usage, first, further);
+}
+
+enum usher_exit help_usage_error(const struct command *command)
+{
+    print_usage(stderr, command);
+    fprintf(stderr, "See `etcd-usher %s --help`.\n", command->name);
+    return USHER_EXIT_USAGE;
+}
+
+void help_print_command(FILE *to, const struct command *command)
+{
+    help_print_wrapped(to, command->description, 0);
+    fputc('\n', to);
+    print_usage(to, command);
+    if (command->alias != NULL)
+        fprintf(to, "\nalias: etcd-usher %s\n", command->alias);
+    print_lines(to, command->examples, "\nexamples:\n  ", "  ");
+    if (command->settings == SETTINGS_FOR_UNKNOWN) {
+        print_lines(to, command->flags, "\nflags:\n  ", "  ");
+        return;
+    }
+    settings_print_flags(to, command->settings, command->flags);
+    fputs("\nThe names in brackets are environment variables. A flag overrides them.\n", to);
+}
+
+enum usher_exit command_version(const struct command *command, int argc, char *argv[])
+{
+    (void)argv;
+    if (argc > 1)
+        return help_usage_error(command);
+    /* As SemVer build metadata, so that the version remains the second and last word, where scripts read it. */
+    printf("etcd-usher " USHER_VERSION "%s%s\n", build_commit()[0] != '\0' ? "+" : "", build_commit());
+    return USHER_EXIT_DONE;
+}

@@ -1,8 +1,0 @@
-#include "usher/core/join/plan.h"
-
-const char *plan_state_name(enum plan_state state)
-{
-    static const char *const names[] = {"unknown", "start", "hold", "removed", "refused"};
-
-    return names[(size_t)state < sizeof names / sizeof names[0] ? state : PLAN_UNKNOWN];
-}

@@ -1,0 +1,34 @@
+#include "usher/io/etcd_json.h"
+
+#include "usher/util/json_fields.h"
+
+static const char *failure_text(const struct plain_response *response, const json_t *parsed)
+{
+    const char *message = json_get_text(parsed, "message"), *error = json_get_text(parsed, "error");
+
+    if (response->status == 200)
+        return "the response is not a JSON object";
+    if (message != NULL)
+        return message;
+    if (error != NULL) /* older gateways have only this field */
+        return error;
+    return bounded_text_c(&response->text);
+}
+
+/* The response's header is not checked, because old versions of etcd answer auth requests without one. */
+json_t *etcd_json_call(const struct world *world, const char *address, const char *path, const char *body,
+                       struct deadline deadline, struct usher_error *err)
+{
+    struct plain_response response = {0};
+    json_t *parsed;
+
+    world->maintenance.raw_request(world->self, address, path, body, deadline, &response);
+    parsed = json_loadb(bounded_text_c(&response.text), response.text.length_bytes, 0, NULL);
+    if (response.status != 200 || !json_is_object(parsed)) {
+        usher_error_set(err, "etcd request %s failed: %.200s", path, failure_text(&response, parsed));
+        json_decref(parsed);
+        parsed = NULL;
+    }
+    bounded_text_done(&response.text);
+    return parsed;
+}

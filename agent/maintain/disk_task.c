@@ -1,0 +1,251 @@
+/* Judges the local member's disk, collects the other agents' verdicts, and moves the leadership off a slow disk. A
+ * cluster without writes has nothing to measure, and costs no request. */
+#include "usher/maintain/disk_task.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/cluster/disk_verdict.h"
+#include "maintain/rules/leader_site_decision.h"
+#include "usher/member/join/observe.h"
+#include "usher/member/tasks/task.h"
+
+enum { READ_MS = 500, SURVEY_EVERY_MS = 2 * DISK_WINDOW_MS, TRANSFER_MS = 3000, LATENCY_BYTES = 96 };
+/* A leader that stalls causes one last entry. Its agent needs two windows and two election timeouts to report that. */
+enum { SURVEY_AFTER_WRITE_MS = 3 * SURVEY_EVERY_MS, SURVEY_AFTER_ELECTIONS = 2 };
+
+struct disk_memory {
+    struct disk_watch watch;
+    struct member_disks others;
+    int64_t others_fsync_us;
+    uint64_t raft_index; /* of our etcd, at the last read */
+    int64_t read_at_ms, survey_at_ms, survey_until_ms, try_at_ms;
+    int64_t transferred_at_ms; /* 0 = never */
+    struct disk_report published;
+    enum disk_state reported;
+    struct message warning;
+};
+
+static struct disk_counters read_counters(const struct iteration *iteration)
+{
+    const struct world *world = iteration->usher->world;
+    struct disk_counters counters = {0};
+
+    if (iteration->own.port_accepts != TRI_NO)
+        world->etcd.read_disk_counters(world->self, iteration->usher->settings->local_endpoint, deadline_in_ms(READ_MS),
+                                       &counters);
+    return member_id_equals(counters.member, iteration->id) ? counters : (struct disk_counters){0};
+}
+
+static void read_reports(const struct iteration *iteration, struct agent_report out[MEMBERS_MAX])
+{
+    const struct world *world = iteration->usher->world;
+    const struct member_list *list = &iteration->usher->view.list;
+
+    memset(out, 0, list->count * sizeof *out);
+    if (iteration_has_member_list(iteration) && list->count > 1)
+        survey_agents(world, list, deadline_in_ms(READ_MS), out);
+}
+
+static void describe_slow(struct message *message, const struct disk_report *disk, int64_t others_us)
+{
+    char commit[LATENCY_BYTES] = "", others[LATENCY_BYTES] = "";
+
+    if (disk->commit_us > 0)
+        snprintf(commit, sizeof commit, ", and a database commit %.1f ms", (double)disk->commit_us / 1000);
+    if (others_us > 0)
+        snprintf(others, sizeof others, "; an fsync of the other voters takes at most %.1f ms",
+                 (double)others_us / 1000);
+    message_set_reason(message, REASON_DISK_SLOW);
+    message_seen(message, "on average a WAL fsync takes %.1f ms%s%s", (double)disk->fsync_us / 1000, commit, others);
+}
+
+static void describe_stalled(struct message *message, const struct disk_watch *watch, int64_t now_ms)
+{
+    bool is_wal = now_ms - watch->fsync_at_ms >= DISK_WINDOW_MS;
+
+    message_set_reason(message, REASON_DISK_STALLED);
+    message_seen(message, "etcd responds and reports a leader, but has completed no %s for at least %lld s",
+                 is_wal ? "WAL fsync" : "database commit",
+                 (long long)(now_ms - (is_wal ? watch->fsync_at_ms : watch->commit_at_ms)) / 1000);
+}
+
+static void report_verdict(struct disk_memory *memory, const struct iteration *iteration)
+{
+    enum disk_state state = memory->watch.report.state, before = memory->reported;
+
+    message_clear(&memory->warning);
+    if (state == DISK_SLOW)
+        describe_slow(&memory->warning, &memory->watch.report, memory->others_fsync_us);
+    if (state == DISK_STALLED)
+        describe_stalled(&memory->warning, &memory->watch, memory->watch.last_at_ms);
+    memory->reported = state;
+    if (state == before)
+        return;
+    if (state == DISK_SLOW)
+        usher_warn(iteration->usher, REASON_DISK_SLOW, "DiskSlow", &memory->warning);
+    else if (state == DISK_STALLED)
+        usher_warn(iteration->usher, REASON_DISK_STALLED, "DiskStalled", &memory->warning);
+    else if (state == DISK_OK && before != DISK_UNKNOWN)
+        log_line(LOG_LEVEL_INFO, reason_name(before == DISK_SLOW ? REASON_DISK_SLOW : REASON_DISK_STALLED),
+                 "resolved: on average a WAL fsync takes %.1f ms", (double)memory->watch.report.fsync_us / 1000);
+}
+
+/* An unreachable port alone proves nothing: the connection may have timed out. */
+static bool has_exited(const struct iteration *iteration)
+{
+    return iteration->own.port_accepts == TRI_NO && iteration->usher->facts.etcd_runs_here != TRI_YES;
+}
+
+/* Returns true if it has read the metrics. */
+static bool judge_own(struct disk_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    uint64_t raft_index = iteration->own.answered ? iteration->usher->view.endpoints[0].raft_index : 0;
+    bool is_stalled = memory->watch.report.state == DISK_STALLED;
+    /* Reads that fail for lack of access neither begin a stall nor end one. */
+    bool expects_reads =
+        iteration->membership == MEMBERSHIP_VOTER && (iteration->access == REASON_UNKNOWN || is_stalled);
+    bool has_written = raft_index != 0 && raft_index != memory->raft_index;
+    struct disk_facts facts = {.without_quorum_ms = expects_reads ? iteration_without_quorum_ms(iteration) : 0,
+                               .others_fsync_us = memory->others_fsync_us,
+                               .has_exited = has_exited(iteration)};
+
+    /* The port of a restarting etcd may be open again before the next read is due. */
+    if (facts.has_exited && is_stalled)
+        memory->read_at_ms = now_ms;
+    if (!(has_written || facts.without_quorum_ms > 0 || is_stalled) ||
+        !iteration_is_due(iteration, &memory->read_at_ms, DISK_WINDOW_MS))
+        return false;
+    facts.now_ms = now_ms;
+    facts.election_timeout_ms = observe_election_timeout_ms(iteration->usher);
+    facts.counters = read_counters(iteration);
+    if (has_written) {
+        memory->raft_index = raft_index;
+        memory->survey_until_ms = now_ms + SURVEY_AFTER_WRITE_MS + SURVEY_AFTER_ELECTIONS * facts.election_timeout_ms;
+    }
+    disk_watch_read(&memory->watch, &facts);
+    return true;
+}
+
+static bool knows_a_problem(const struct member_disks *disks)
+{
+    for (size_t i = 0; i < disks->count; i++)
+        if (disks->of[i].disk.state == DISK_SLOW || disks->of[i].disk.state == DISK_STALLED)
+            return true;
+    return false;
+}
+
+static void survey_others(struct disk_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct member_list *list = &iteration->usher->view.list;
+    struct agent_report reports[MEMBERS_MAX];
+
+    if ((now_ms >= memory->survey_until_ms && !knows_a_problem(&memory->others)) ||
+        !iteration_is_due(iteration, &memory->survey_at_ms, SURVEY_EVERY_MS))
+        return;
+    read_reports(iteration, reports);
+    memory->others = (struct member_disks){.read_at_ms = now_ms};
+    memory->others_fsync_us = disk_slowest_other(list, reports, iteration->id);
+    for (; memory->others.count < list->count; memory->others.count++) {
+        memory->others.of[memory->others.count].id = list->members[memory->others.count].id;
+        memory->others.of[memory->others.count].disk = reports[memory->others.count].disk;
+    }
+}
+
+static struct disk_report own_report(const struct disk_memory *memory, int64_t now_ms)
+{
+    struct disk_report own = memory->watch.report;
+
+    own.has_passed_leadership =
+        memory->transferred_at_ms != 0 && now_ms - memory->transferred_at_ms < LEADER_TRANSFER_PAUSE_MS;
+    return own;
+}
+
+/* A silent member rules a transfer out, and each question to it would delay our readiness. */
+static bool all_have_reported(const struct member_disks *disks)
+{
+    for (size_t i = 0; i < disks->count; i++)
+        if (disks->of[i].disk.state != DISK_OK && disks->of[i].disk.state != DISK_SLOW)
+            return false;
+    return disks->count > 1;
+}
+
+/* A failed attempt pauses too: its outcome may be unknown. */
+static void pass_leadership(struct disk_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    struct usher *usher = iteration->usher;
+    const struct disk_report ours = own_report(memory, now_ms);
+    struct agent_report reports[MEMBERS_MAX];
+    struct cluster_facts seen;
+    struct etcd_answer answer = {0};
+    struct member_id target;
+
+    if (!usher->settings->wants_fast_leader || ours.state != DISK_SLOW || ours.has_passed_leadership ||
+        !iteration_is_leader(iteration) || iteration->is_stopping || !all_have_reported(&memory->others) ||
+        now_ms < memory->try_at_ms)
+        return;
+    seen = iteration_poll_all(iteration);
+    if (iteration_now_ms(iteration) - now_ms >= READ_MS) /* a member is silent, although its agent is not */
+        memory->try_at_ms = now_ms + SURVEY_AFTER_WRITE_MS;
+    read_reports(iteration, reports);
+    target = leader_disk_choose(&(struct leader_site_facts){.seen = &seen, .reports = reports}, &ours,
+                                usher->settings->wants_to_lead);
+    if (!member_id_is_known(target))
+        return;
+    memory->transferred_at_ms = now_ms;
+    iteration_report(iteration, "move-leader", REASON_LEADER_DISK_SLOW, NULL);
+    usher->world->etcd.move_leader(usher->world->self, usher->settings->local_endpoint, target,
+                                   deadline_in_ms(TRANSFER_MS), &answer);
+    if (answer.outcome != CALL_OK) {
+        log_warn("the leadership transfer failed: %s", answer.message);
+        return;
+    }
+    usher->counters.leader_moves++;
+    usher_event_text(usher, false, "LeaderMoved", "transferred the leadership, because this member's disk is slow");
+}
+
+static void run_iteration(void *own, const struct iteration *iteration)
+{
+    struct disk_memory *memory = own;
+    int64_t now_ms = iteration_now_ms(iteration);
+    bool has_read = judge_own(memory, iteration, now_ms);
+
+    disk_watch_expire(&memory->watch, now_ms);
+    memory->published = own_report(memory, now_ms);
+    if (!has_read) /* not both in one iteration, since each can take READ_MS */
+        survey_others(memory, iteration, now_ms);
+    report_verdict(memory, iteration);
+    if (has_read)
+        pass_leadership(memory, iteration, now_ms);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct disk_memory *memory = own;
+
+    out->status.disk = memory->published;
+    out->disk_warning = &memory->warning;
+    out->other_disks = &memory->others;
+}
+
+const struct sidecar_task task_disk = {run_iteration, report, sizeof(struct disk_memory)};
+
+/* A learner is promoted before a window has passed, so it is judged by what its start has written. */
+void disk_warn_before_promotion(const struct iteration *iteration)
+{
+    const struct disk_counters counters = read_counters(iteration);
+    const struct disk_report disk = disk_judge_since_start(&counters, 0);
+    struct agent_report reports[MEMBERS_MAX];
+    struct message message;
+    int64_t others_us;
+
+    if (disk.state != DISK_SLOW && disk.fsync_us < DISK_NOTABLE_US)
+        return;
+    read_reports(iteration, reports);
+    others_us = disk_slowest_other(&iteration->usher->view.list, reports, iteration->id);
+    if (disk_judge_since_start(&counters, others_us).state != DISK_SLOW)
+        return;
+    describe_slow(&message, &disk, others_us);
+    message_prepend(&message, "promoting this learner may slow down writes: ");
+    usher_warn(iteration->usher, REASON_DISK_SLOW, "DiskSlow", &message);
+}

@@ -1,0 +1,53 @@
+#include "launcher_link.h"
+
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "usher/launcher/trial_protocol.h"
+
+/* A connected socket, or -1. Connecting a datagram socket is not noticed at the other end. */
+static int connect_to(const char *plan_dir, const char *name)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int length = snprintf(address.sun_path, sizeof address.sun_path, "%s/%s", plan_dir, name);
+    int fd = length > 0 && (size_t)length < sizeof address.sun_path
+                 ? socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)
+                 : -1;
+
+    if (fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+static bool is_open(const char *plan_dir, const char *name)
+{
+    int fd = connect_to(plan_dir, name);
+
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
+}
+
+static bool send_to(const char *plan_dir, const char *name)
+{
+    int fd = connect_to(plan_dir, name);
+    bool is_sent = fd >= 0 && send(fd, "", 1, MSG_NOSIGNAL) == 1;
+
+    if (fd >= 0)
+        close(fd);
+    return is_sent;
+}
+
+bool etcd_stop_is_possible(const char *plan_dir) { return is_open(plan_dir, ETCD_STOP_SOCKET); }
+
+bool etcd_stop_request(const char *plan_dir) { return send_to(plan_dir, ETCD_STOP_SOCKET); }
+
+bool etcd_kill_request(const char *plan_dir) { return send_to(plan_dir, ETCD_KILL_SOCKET); }
+
+bool etcd_restart_is_possible(const char *plan_dir) { return is_open(plan_dir, ETCD_RESTART_SOCKET); }
+
+bool etcd_restart_request(const char *plan_dir) { return send_to(plan_dir, ETCD_RESTART_SOCKET); }

@@ -1,0 +1,101 @@
+#include "launcher_link.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "usher/launcher/trial_protocol.h"
+#include "usher/member/join/plan.h"
+#include "usher/util/json_fields.h"
+
+enum { FILE_BYTES = 8192 };
+
+static bool read_json(const char *text, char out[EXIT_LOG_BYTES])
+{
+    json_t *line = json_loads(text, 0, NULL);
+    const char *error = json_text_of(line, "error"), *message = json_text_of(line, "msg");
+    bool is_line = message[0] != '\0', is_warning = json_text_is(line, "level", "warn");
+
+    if (error[0] != '\0' &&
+        strcmp(message, "discovery failed") == 0) /* etcd 3.5 to 3.7 log this for any startup error */
+        snprintf(out, EXIT_LOG_BYTES, "%.700s", error);
+    else if (is_line)
+        snprintf(out, EXIT_LOG_BYTES, "%s%.300s%s%.400s",
+                 is_warning ? "no error was logged; a warning, possibly unrelated: " : "", message,
+                 error[0] != '\0' ? ": " : "", error);
+    json_decref(line);
+    return is_line;
+}
+
+/* A launcher refusal is a message in its one-line form. Flatten it, since it becomes part of another message. */
+static void read_plain(const char *text, char out[EXIT_LOG_BYTES])
+{
+    static const char launcher[] = "etcd-usher-exec: ";
+    const char *behind_time = strstr(text, " | ");
+    struct message message;
+
+    text = behind_time != NULL && text[0] >= '0' && text[0] <= '9' ? behind_time + 3 : text;
+    text += strncmp(text, launcher, sizeof launcher - 1) == 0 ? sizeof launcher - 1 : 0;
+    message_parse_line(&message, text);
+    message_quote(&message, out, EXIT_LOG_BYTES);
+}
+
+void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES])
+{
+    if (!read_json(line, out))
+        read_plain(line, out);
+    for (char *at = out; *at != '\0'; at++)
+        if ((unsigned char)*at < ' ')
+            *at = ' ';
+}
+
+/* Returns the number that follows `word` in the launcher's report; 0 if it begins with another word. */
+static long number_after(const char *status, const char *word)
+{
+    return strncmp(status, word, strlen(word)) == 0 ? strtol(status + strlen(word), NULL, 10) : 0;
+}
+
+/* The log of an etcd that was killed does not contain the cause. */
+static bool describe_kill(const char *status, char out[EXIT_LOG_BYTES])
+{
+    long signal_number = number_after(status, ETCD_EXIT_SIGNAL);
+
+    if (strcmp(status, ETCD_EXIT_OUT_OF_MEMORY) == 0)
+        snprintf(out, EXIT_LOG_BYTES, "killed by the kernel: out of memory");
+    else if (strcmp(status, ETCD_EXIT_WITH_LAUNCHER) == 0)
+        snprintf(out, EXIT_LOG_BYTES,
+                 "killed together with its launcher; `kubectl describe pod` or the kernel's log shows whether it ran "
+                 "out of memory");
+    else if (signal_number > 0)
+        snprintf(out, EXIT_LOG_BYTES, "killed by signal %ld", signal_number);
+    else
+        return false;
+    return true;
+}
+
+void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES])
+{
+    char line[FILE_BYTES + 1], status[64], error[EXIT_LOG_BYTES] = "", code[48] = "";
+
+    if (!plan_dir_read_text(settings, ETCD_EXIT_FILE, status, sizeof status))
+        status[0] = '\0';
+    if (describe_kill(status, out))
+        return;
+    if (plan_dir_read_text(settings, ETCD_END_FILE, line, sizeof line))
+        exit_log_parse_line(line, error);
+    if (number_after(status, ETCD_EXIT_CODE) > 0)
+        snprintf(code, sizeof code, "exit code %ld%s", number_after(status, ETCD_EXIT_CODE),
+                 error[0] != '\0' ? "; " : "");
+    snprintf(out, EXIT_LOG_BYTES, "%s%.710s", code, error);
+}
+
+void exit_log_clear(const struct settings *settings)
+{
+    char path[PLAN_PATH_BYTES];
+
+    (void)unlink(plan_dir_path(settings, ETCD_STARTS_FILE, path)); /* all are usually absent */
+    (void)unlink(plan_dir_path(settings, ETCD_EXIT_FILE, path));
+    (void)unlink(plan_dir_path(settings, ETCD_END_FILE, path));
+}

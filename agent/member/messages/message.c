@@ -1,0 +1,367 @@
+#include "usher/member/messages/message.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "usher/member/tasks/rules/member_owner.h"
+
+/* Each piece of the remedy is its own sentence. */
+static void begin_sentence(struct bounded_text *text)
+{
+    if (text->length_bytes > 0)
+        bounded_text_add_c(text, ". ");
+}
+
+/* Describes what the operator gives up by granting the permit. */
+static const char *cost_of(const struct join_facts *facts, const struct join_decision *decision)
+{
+    switch (decision->would_help.kind) {
+    case PERMIT_ARCHIVE: return "archive this data on the same volume and let the pod join as a new member";
+    case PERMIT_REPLACE: return "permanently remove that member, so that its old volume can never rejoin";
+    case PERMIT_START: return "start etcd on this data as it is";
+    case PERMIT_DROP: return "delete the old data and let the pod join as a new member";
+    case PERMIT_FORGET:
+        if (decision->reason == REASON_MOVED_AWAY)
+            return "bootstrap a new, empty cluster here, without affecting the migrated cluster";
+        if (decision->would_help.id == 0)
+            return "restart the bootstrap and abandon any data on the lost volume";
+        return facts->settings.restores
+                   ? "permanently abandon that cluster and bootstrap a new one from the snapshot in --restore-from"
+                   : "permanently abandon that cluster and bootstrap a new, empty one; no volume in the set record "
+                     "still holds its data";
+    case PERMIT_RESTORE:
+    case PERMIT_RESCUE:
+    case PERMIT_UNKNOWN: break;
+    }
+    return "allow this step";
+}
+
+static bool needs_operator(const struct join_decision *decision)
+{
+    return decision->action == JOIN_REFUSE || decision->action == JOIN_WAIT || decision->action == JOIN_HOLD_REMOVED;
+}
+
+bool message_offered_permit(const struct join_decision *decision, char out[PERMIT_TEXT_BYTES])
+{
+    const struct permit *permit = &decision->would_help;
+    char hex[ID_TEXT_BYTES];
+
+    if (!needs_operator(decision) || permit->kind == PERMIT_UNKNOWN || (permit->id == 0 && permit->name[0] == '\0'))
+        return false;
+    id_to_hex(permit->id, hex);
+    snprintf(out, PERMIT_TEXT_BYTES, "%s=%s", permit_kind_name(permit->kind), permit->id != 0 ? hex : permit->name);
+    return true;
+}
+
+/* Before abandoning a cluster: its keys may be on a disk that mounts late, older ones on a removed member's volume. */
+static void add_data_hint(const struct join_facts *facts, struct bounded_text *text)
+{
+    const char *before =
+        "The volumes of removed members may hold older data that can be restored (docs/disaster-recovery.md): ";
+
+    if (!facts->has_api)
+        bounded_text_add_c(text, "First check that the data disk of each machine is mounted. ");
+    for (size_t i = 0; facts->record != NULL && i < facts->record->slot_count; i++) {
+        const struct record_slot *slot = &facts->record->slots[i];
+        if (!slot->has_left || slot->is_empty || strcmp(slot->name, facts->settings.slot_name) == 0)
+            continue;
+        bounded_text_printf(text, "%s%s", before, slot->name);
+        before = ", ";
+    }
+    if (before[0] == ',')
+        bounded_text_add_c(text, ". ");
+}
+
+/* The member that is taken for this machine's previous one may be another machine's, whose --peer-url was copied. */
+static void add_owner_warning(const struct join_facts *facts, const struct join_decision *decision,
+                              struct bounded_text *text)
+{
+    const struct member *member = member_list_find(&facts->view->list, decision->target);
+
+    if (member != NULL && member->name[0] != '\0' && strcmp(member->name, facts->settings.name) != 0)
+        bounded_text_printf(text,
+                            "That member is named \"%.100s\" and has the peer URL %.300s: if it is a different "
+                            "machine, give this one its own --peer-url. ",
+                            member->name, member->peer_urls.count > 0 ? member->peer_urls.url[0] : "(none)");
+}
+
+static void add_permit(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision)
+{
+    begin_sentence(text);
+    if (decision->would_help.kind == PERMIT_FORGET && decision->reason == REASON_RECORD_HAS_CLUSTER)
+        add_data_hint(facts, text);
+    if (decision->would_help.kind == PERMIT_REPLACE)
+        add_owner_warning(facts, decision, text);
+    bounded_text_printf(text, "A permit (one-time approval) would %s. ", cost_of(facts, decision));
+}
+
+/* A pod may have no shell, so there the permit goes into the set record. The patch is YAML: operators copy it from the
+ * log, and a JSON log would escape its quotes. The permit file works wherever the data directory is writable. */
+static void add_permit_command(struct message *message, const char *permit, const struct message_details *details)
+{
+    static const char in_configmap[] = "configmap:";
+    const char *record = details->set_record != NULL ? details->set_record : "";
+    char command[MESSAGE_BYTES];
+
+    if (strncmp(record, in_configmap, sizeof in_configmap - 1) == 0)
+        snprintf(command, sizeof command, "kubectl -n %s patch configmap %s --type=merge -p 'data: {permit: %s}'",
+                 details->pod_namespace, record + sizeof in_configmap - 1, permit);
+    else
+        snprintf(command, sizeof command, "echo '%s' > '%s/usher-permit'", permit,
+                 details->data_dir != NULL ? details->data_dir : "DATA-DIR");
+    message_next_command(message, command);
+}
+
+/* Appends the slots whose volumes may hold the recorded cluster, optionally with member IDs. False if none is known. */
+static bool add_awaited_slots(struct bounded_text *text, const struct join_facts *facts, const char *before,
+                              bool with_ids)
+{
+    const struct record_slot *slot;
+    size_t at = 0, count = 0;
+
+    if (facts->record == NULL || facts->record->state != RECORD_CLUSTER)
+        return false;
+    while ((slot = set_record_next_holder(facts->record, facts->settings.slot_name, &facts->file_permits, &at)) !=
+           NULL) {
+        bounded_text_printf(text, "%s%s", count++ == 0 ? before : ", ", slot->name);
+        if (with_ids)
+            message_add_hex(text, " = ", slot->id.value);
+    }
+    return count > 0;
+}
+
+static void add_idle_permit(struct bounded_text *text, const struct join_facts *facts,
+                            const struct join_decision *decision)
+{
+    static const char *const uses[] = {
+        [PERMIT_ARCHIVE] = "it only archives data that was refused or is unreadable",
+        [PERMIT_REPLACE] = "it only applies to a member whose volume is lost",
+        [PERMIT_START] =
+            "it only applies to another pod's or machine's volume, and never starts a running member twice",
+        [PERMIT_DROP] = "it only deletes old data when there is no space to archive it",
+        [PERMIT_FORGET] =
+            "it only applies to a recorded cluster or bootstrap claim whose data is on no remaining volume",
+        [PERMIT_RESTORE] = "it must be in the set record and name the cluster that is recorded there",
+        [PERMIT_RESCUE] =
+            "it is not implemented; to recover from a permanent loss of quorum, see docs/disaster-recovery.md",
+    };
+    const struct permit *idle = idle_permit(facts, decision);
+
+    if (idle == NULL || idle->kind == PERMIT_UNKNOWN || (size_t)idle->kind >= sizeof uses / sizeof uses[0])
+        return;
+    begin_sentence(text);
+    if (idle->kind == PERMIT_FORGET &&
+        add_awaited_slots(text, facts,
+                          "The forget= permit is not used while the cluster's data may still be on the volumes of ",
+                          true))
+        bounded_text_add_c(text, "; for each volume that is permanently lost, add the permit replace=ID");
+    else
+        bounded_text_printf(
+            text, "The permit %s=%.64s has no effect here: %s", permit_kind_name(idle->kind), idle->name,
+            idle->kind == decision->would_help.kind ? "it names a different ID or pod" : uses[idle->kind]);
+}
+
+/* Finds the smallest scale-up that gives a pod to each slot that may hold the data. False if unneeded or unknown. */
+static bool find_scale(const struct join_facts *facts, int64_t *out_start, int64_t *out_replicas)
+{
+    const struct stateful_set_facts *set = &facts->set;
+    const struct record_slot *slot;
+    int64_t start = set->start, end = set->start + set->replicas;
+    size_t at = 0;
+
+    if (set->answer != API_FOUND || set->replicas < 0 || facts->record == NULL ||
+        facts->record->state != RECORD_CLUSTER)
+        return false;
+    while ((slot = set_record_next_holder(facts->record, facts->settings.slot_name, &facts->file_permits, &at)) !=
+           NULL) {
+        int64_t ordinal = stateful_set_ordinal(set->name, slot->name);
+        start = ordinal >= 0 && ordinal < start ? ordinal : start;
+        end = ordinal >= end ? ordinal + 1 : end;
+    }
+    *out_start = start;
+    *out_replicas = end - start;
+    return end - start > set->replicas;
+}
+
+static void add_scale(struct bounded_text *text, const struct join_facts *facts, int64_t start, int64_t replicas)
+{
+    bounded_text_printf(text, "scale the StatefulSet to at least %lld", (long long)replicas);
+    if (start != facts->set.start)
+        bounded_text_printf(text, " with ordinals.start %lld", (long long)start);
+}
+
+struct voter_names {
+    char url[MEMBERS_MAX][URL_BYTES];
+};
+
+/* For a cluster without quorum: advises a scale-up if the missing voters, taken from one member's local list, are on
+ * the volumes of scaled-down pods. Returns false if they are not, or that is unknown. */
+static bool add_scale_for_missing_voters(struct bounded_text *text, const struct join_facts *facts)
+{
+    const struct url_list *ours = &facts->settings.peer_urls;
+    const struct member_owners owners = {.record = facts->record,
+                                         .set = &facts->set,
+                                         .peer_urls = ours,
+                                         .view = facts->view,
+                                         .cluster = facts->view->cluster};
+    struct member_id voters[MEMBERS_MAX];
+    struct voter_names names = {0};
+    const struct voter_names *known = &names;
+    struct missing_voters missing;
+    size_t count = 0;
+
+    for (size_t i = 0; facts->has_own_list && i < facts->view->list.count; i++) {
+        const struct member *member = &facts->view->list.members[i];
+        if (member->is_learner)
+            continue;
+        if (member->peer_urls.count > 0 && !url_list_overlaps(&member->peer_urls, ours)) /* our volume is empty */
+            memcpy(names.url[count], member->peer_urls.url[0], URL_BYTES);
+        voters[count++] = member->id;
+    }
+    if (!member_owner_find_missing(&owners, voters, known->url, count, &missing))
+        return false;
+    add_scale(text, facts, missing.start, missing.replicas);
+    bounded_text_add_c(text, ": the missing voters are on the volumes of pods that were scaled down");
+    if (missing.is_guess)
+        bounded_text_add_c(text, " (matched by name; first check that no other StatefulSet has a pod of that name)");
+    return true;
+}
+
+/* Advises a scale-up if, according to the set record, the pods that may have the data were scaled down. */
+static bool add_scale_for_recorded_slots(struct bounded_text *text, const struct join_facts *facts)
+{
+    int64_t start, replicas;
+
+    if (!find_scale(facts, &start, &replicas))
+        return false;
+    add_scale(text, facts, start, replicas);
+    return add_awaited_slots(text, facts, ": the cluster's data may be on the volumes of ", false);
+}
+
+/* Names the members that must start while the recorded cluster is unavailable. False if the record names none. */
+static bool add_members_to_start(struct bounded_text *text, const struct join_facts *facts)
+{
+    if (add_scale_for_recorded_slots(text, facts))
+        return true;
+    if (!add_awaited_slots(text, facts, "start these members first: ", false))
+        return false;
+    bounded_text_add_c(text, "; their volumes may hold the cluster's data, and this pod then joins them automatically");
+    return true;
+}
+
+/* The slot that claimed the bootstrap may have completed it. False unless its pod is known to be scaled down. */
+static bool add_claimant(struct bounded_text *text, const struct join_facts *facts)
+{
+    const struct stateful_set_facts *set = &facts->set;
+    int64_t ordinal = stateful_set_ordinal(set->name, facts->record->claim.slot), end = set->start + set->replicas;
+
+    if (set->answer != API_FOUND || set->replicas < 0 || ordinal < 0 || (ordinal >= set->start && ordinal < end))
+        return false;
+    if (ordinal < set->start)
+        add_scale(text, facts, ordinal, end - ordinal);
+    else
+        add_scale(text, facts, set->start, ordinal + 1 - set->start);
+    bounded_text_printf(text, ": the cluster's data may be on the volume of %s", facts->record->claim.slot);
+    return true;
+}
+
+static bool waits_for_cluster(enum reason reason)
+{
+    return reason == REASON_RECORD_HAS_CLUSTER || reason == REASON_DEAD_DATA_WAITS || reason == REASON_REMAINS_WAIT ||
+           reason == REASON_OLDER_THAN_RECORD;
+}
+
+static void add_remedy(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
+                       const struct message_details *details)
+{
+    enum reason reason = decision->reason;
+
+    if (details->restore_advice != NULL && details->restore_advice[0] != '\0') {
+        bounded_text_add_c(text, details->restore_advice);
+        return;
+    }
+    if (reason == REASON_LEARNER_BEFORE_US && member_id_is_known(details->gone_learner)) {
+        bounded_text_add_c(text, "start the learner's pod again or, if it is permanently gone, remove the learner: ");
+        bounded_text_printf(text, "`etcd-usher remove-member %" PRIx64 "`", details->gone_learner.value);
+        return;
+    }
+    if (reason == REASON_DATA_UNREADABLE && member_id_is_known(facts->wal.member)) { /* a WAL without a database */
+        bounded_text_add_c(text, "check that the right volume is mounted at --data-dir. If the database is lost, the "
+                                 "pod must join as a new member, which needs a quorum. Without one, start the other "
+                                 "members, or see docs/disaster-recovery.md");
+        return;
+    }
+    if (reason == REASON_NO_QUORUM_WAIT && facts->view != NULL && add_scale_for_missing_voters(text, facts))
+        return;
+    if (reason == REASON_NO_QUORUM_WAIT && !facts->has_own_list && add_scale_for_recorded_slots(text, facts))
+        return; /* only learners respond, and they serve no member list */
+    if (reason == REASON_CLAIMED_BY_OTHER && add_claimant(text, facts))
+        return;
+    if (waits_for_cluster(reason) && (add_members_to_start(text, facts) || decision->would_help.kind != PERMIT_UNKNOWN))
+        return; /* if a permit would help, no member is left to start */
+    if (reason_has_remedy(reason))
+        bounded_text_add_c(text,
+                           facts->view == NULL ? reason_remedy(reason) : cluster_view_remedy(facts->view, reason));
+}
+
+/* With ordered pod management, the pods that this one waits for may be waiting for it. */
+static void add_pod_order_note(struct bounded_text *text, const struct join_facts *facts,
+                               const struct join_decision *decision)
+{
+    bool waits_for_voters = waits_for_cluster(decision->reason) || decision->reason == REASON_NO_QUORUM_WAIT;
+
+    if (!waits_for_voters || decision->would_help.kind != PERMIT_UNKNOWN || !stateful_set_waits_for_us(&facts->set))
+        return;
+    begin_sentence(text);
+    bounded_text_printf(text, "Note: %s; %s", reason_sentence(REASON_PODS_WAIT_FOR_US),
+                        reason_remedy(REASON_PODS_WAIT_FOR_US));
+}
+
+static void add_what_to_do(struct bounded_text *text, const struct join_facts *facts,
+                           const struct join_decision *decision, const struct message_details *details)
+{
+    bool is_access_denied =
+        decision->action != JOIN_HOLD_REMOVED && facts->view != NULL && facts->view->access != REASON_UNKNOWN;
+
+    if (is_access_denied)
+        bounded_text_printf(text, "%s%s", reason_remedy(facts->view->access),
+                            decision->action == JOIN_REFUSE ? ". Also: " : "");
+    if (!is_access_denied || decision->action == JOIN_REFUSE) { /* a wait needs no further advice */
+        add_remedy(text, facts, decision, details);
+        add_pod_order_note(text, facts, decision);
+    }
+    if (!facts->file_permits.has_bad_entry && (facts->record == NULL || !facts->record->permits.has_bad_entry))
+        return;
+    begin_sentence(text);
+    bounded_text_add_c(text, "A permit was ignored: it is malformed, or there are too many permits");
+}
+
+void message_for_join(const struct join_facts *facts, const struct join_decision *decision,
+                      const struct message_details *details, struct message *out)
+{
+    struct bounded_text seen USHER_CLEANUP(bounded_text_done) = {.max_bytes = 8192};
+    struct bounded_text next USHER_CLEANUP(bounded_text_done) = {.max_bytes = 4096};
+    char permit[PERMIT_TEXT_BYTES];
+    bool offers_permit = message_offered_permit(decision, permit);
+
+    if (facts->record != NULL &&
+        (decision->reason == REASON_FOREIGN_RECORD || decision->reason == REASON_OWNER_UNPROVEN)) {
+        message_for_owner(facts->record, details->set_record, &facts->settings.peer_urls, out);
+        return;
+    }
+    message_add_seen(&seen, facts, decision, details);
+    if (needs_operator(decision))
+        add_what_to_do(&next, facts, decision, details);
+    add_idle_permit(&next, facts, decision);
+    if (offers_permit)
+        add_permit(&next, facts, decision);
+    if (next.length_bytes > 0) /* it follows a colon */
+        next.data[0] = (char)tolower((unsigned char)next.data[0]);
+    message_set(out, "%s", reason_sentence(decision->reason));
+    message_seen(out, "%s", bounded_text_c(&seen));
+    message_next(out, "%s", bounded_text_c(&next));
+    if (offers_permit) /* last, so that it is easy to copy */
+        add_permit_command(out, permit, details);
+}

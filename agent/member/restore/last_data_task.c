@@ -1,0 +1,56 @@
+/* After some time without a quorum, publishes in /status what our volume holds, so that `etcd-usher rescue` can choose
+ * among the remaining volumes. etcd itself does not report that until it has had a quorum once. */
+#include "usher/volume/data_health.h"
+#include "usher/member/tasks/task.h"
+#include "member/tasks/voters.h"
+
+enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };
+
+struct last_data_memory {
+    int64_t again_at_ms;
+    bool is_intact; /* the database's pages were found intact during this outage */
+    struct voters voters;
+    struct database_facts database;
+    struct last_data data;
+};
+
+/* A damaged database must not be chosen, nor count as a surviving volume. Reads all pages until they pass once. */
+static bool has_intact_database(struct last_data_memory *memory, const char *data_dir)
+{
+    struct usher_error err = {0};
+
+    if (!memory->is_intact)
+        memory->is_intact = data_pages_read(data_dir, deadline_in_ms(READ_PAGES_MS), &err) != DATA_DAMAGED;
+    return memory->is_intact;
+}
+
+static void run_iteration(void *own, const struct iteration *iteration)
+{
+    struct last_data_memory *memory = own;
+    const struct usher *usher = iteration->usher;
+
+    if (usher->facts.wal.state != WAL_IDS || iteration_without_quorum_ms(iteration) < LAST_DATA_AFTER_MS) {
+        memory->again_at_ms = 0;
+        memory->is_intact = false;
+        memory->data = (struct last_data){0};
+        return;
+    }
+    if (!iteration_is_due(iteration, &memory->again_at_ms, READ_EVERY_MS))
+        return;
+    memory->data = (struct last_data){0};
+    if (!has_intact_database(memory, usher->settings->data_dir))
+        return;
+    /* In this order, so that the member list is at least as new as the applied index. */
+    data_read_facts(usher->settings->data_dir, &memory->database);
+    voters_read(iteration, &memory->voters);
+    if (last_data_decide(&memory->voters, &memory->database, iteration->id, &memory->data))
+        memory->data.revision = data_newest_revision(usher->settings->data_dir);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct last_data_memory *memory = own;
+    out->status.last_data = memory->data;
+}
+
+const struct sidecar_task task_last_data = {run_iteration, report, sizeof(struct last_data_memory)};

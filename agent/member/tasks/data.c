@@ -1,0 +1,135 @@
+/* Checks whether damaged data is why etcd keeps exiting without ever serving. A wrong flag or certificate has the same
+ * symptoms and must never cost a volume, so this task reads the data as etcd would, while no etcd holds its lock.
+ * etcd's last log lines are quoted, but never cause a change. */
+#include <string.h>
+
+#include "usher/member/join/rules/join_decision.h"
+#include "usher/member/join/apply.h"
+#include "member/join/launcher_link.h"
+#include "usher/member/join/observe.h"
+#include "usher/member/join/question.h"
+#include "usher/member/tasks/task.h"
+
+struct data_memory {
+    bool is_down; /* etcd should be running, but does not serve */
+    int64_t again_at_ms;
+    enum data_health health; /* as read during this outage */
+    bool was_read;
+    struct usher_error damage;
+    enum reason reported;
+    char log_tail[EXIT_LOG_BYTES]; /* reported with `reported`: etcd may exit for another cause next time */
+};
+
+/* The kubelet's first restarts take seconds. An etcd that replays a long WAL holds its lock, and is not down. */
+enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_SPACE_BYTES = 64 * 1000 * 1000 };
+
+static bool is_down(struct data_memory *memory, const struct iteration *iteration)
+{
+    int64_t now_ms = iteration_now_ms(iteration);
+    bool should_run = iteration->plan == PLAN_START && iteration->usher->facts.wal.state == WAL_IDS &&
+                      !iteration->is_stopping && !iteration->state.was_removed && !iteration->state.has_left;
+
+    if (iteration->own.answered) {
+        exit_log_clear(iteration->usher->settings);
+        question_withdraw(iteration->usher);
+    }
+    if (!should_run || iteration->own.answered) {
+        memory->is_down = memory->was_read = false;
+        memory->reported = REASON_UNKNOWN;
+        return false;
+    }
+    if (!memory->is_down) {
+        memory->is_down = true;
+        memory->again_at_ms = now_ms + DOWN_MS;
+    }
+    return now_ms >= memory->again_at_ms;
+}
+
+/* Describes the damage. Otherwise quotes etcd's log, and adds low disk space, which etcd may not have mentioned. */
+static void describe(const struct data_memory *memory, const struct usher *usher, struct message *message)
+{
+    if (memory->health == DATA_DAMAGED) {
+        message_seen(message, "%.400s", memory->damage.text);
+        return;
+    }
+    if (usher->facts.free_bytes >= 0 && usher->facts.free_bytes < LOW_SPACE_BYTES)
+        message_seen(message, "only %lld KB are free on the volume; ", (long long)(usher->facts.free_bytes / 1000));
+    if (memory->log_tail[0] != '\0')
+        message_seen(message, "etcd's last exit: %s", memory->log_tail);
+    else
+        message_seen(message, "no output was captured; see etcd's log");
+}
+
+static void report_decision(struct data_memory *memory, const struct iteration *iteration,
+                            const struct join_decision *decision, const char log_tail[EXIT_LOG_BYTES])
+{
+    bool is_repeated = memory->reported == decision->reason && strcmp(memory->log_tail, log_tail) == 0;
+    char hex[ID_TEXT_BYTES];
+    struct message message;
+
+    memory->reported = decision->reason;
+    memcpy(memory->log_tail, log_tail, EXIT_LOG_BYTES);
+    id_to_hex(decision->target.value, hex);
+    message_set_reason(&message, decision->reason);
+    describe(memory, iteration->usher, &message);
+    message_next(&message, ". The member ID is %s", hex);
+    question_publish(iteration->usher, decision, &message);
+    if (is_repeated)
+        return;
+    iteration_note(iteration, join_action_name(decision->action), decision->reason, &message);
+    log_message(LOG_LEVEL_ERROR, reason_name(decision->reason), &message);
+    usher_event(iteration->usher, true, "EtcdDoesNotComeUp", &message);
+}
+
+static void apply_decision(struct data_memory *memory, const struct iteration *iteration,
+                           const struct join_decision *decision)
+{
+    struct usher_error err = {0};
+    int64_t again_in_ms = 0;
+
+    if (apply_join(iteration->usher, decision, &again_in_ms, &err) != APPLY_DONE) {
+        log_failure(LOG_LEVEL_WARN, &err, "cannot archive the data");
+        return;
+    }
+    memory->is_down = false;
+    iteration_again_in(iteration, 1); /* the join decision now treats it as a lost volume */
+}
+
+static void run_iteration(void *own, const struct iteration *iteration)
+{
+    struct data_memory *memory = own;
+    struct usher *usher = iteration->usher;
+    struct join_decision decision;
+    char log_tail[EXIT_LOG_BYTES];
+
+    if (!is_down(memory, iteration))
+        return;
+    memory->again_at_ms = iteration_now_ms(iteration) + POLL_AGAIN_MS;
+    observe_disk(usher); /* etcd's last start may have changed the data */
+    observe_log(usher);
+    if (usher->facts.etcd_runs_here != TRI_NO) {
+        question_withdraw(usher);
+        return;
+    }
+    if (!memory->was_read) {
+        memory->damage = (struct usher_error){0};
+        memory->health = usher->world->host.check_data(usher->settings->data_dir, usher->settings->wal_dir,
+                                                       deadline_in_ms(READ_MS), &memory->damage);
+        memory->was_read = memory->health != DATA_HEALTH_UNKNOWN;
+    }
+    exit_log_read(usher->settings, log_tail);
+    decision = damage_decide(&usher->facts, memory->health);
+    /* No action is needed, but the log is worth reporting. */
+    if (decision.action == JOIN_UNKNOWN && memory->health == DATA_INTACT && log_tail[0] != '\0')
+        decision =
+            (struct join_decision){.action = JOIN_WAIT, .reason = REASON_ETCD_ENDS, .target = usher->facts.wal.member};
+    if (decision.action == JOIN_UNKNOWN) {
+        question_withdraw(usher);
+        return;
+    }
+    report_decision(memory, iteration, &decision, log_tail);
+    if (decision.action == JOIN_ARCHIVE || decision.action == JOIN_DROP)
+        apply_decision(memory, iteration, &decision);
+}
+
+const struct sidecar_task task_data = {run_iteration, NULL, sizeof(struct data_memory)};

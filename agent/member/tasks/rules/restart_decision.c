@@ -1,0 +1,233 @@
+#include "restart_decision.h"
+
+enum { FAULT_TOLERANT_VOTERS = 3 }; /* with fewer voters, none can stop without losing the quorum */
+
+static const struct member_list *members_of(const struct restart_facts *facts)
+{
+    return &facts->leave->cluster.view->list;
+}
+
+static bool is_ours(const struct restart_facts *facts, size_t index)
+{
+    return member_id_equals(members_of(facts)->members[index].id, facts->leave->cluster.ours);
+}
+
+/* True if our etcd is about to stop, and waits for us first. A signal reaches etcd at the same time, an admin command
+ * does not stop etcd, and an HTTP request could come from any host. */
+static bool stops_after_us(const struct restart_facts *facts)
+{
+    const struct leave_facts *leave = facts->leave;
+
+    if (leave->is_deadline_over || facts->set_wants_no_pods || leave->pod_is_deleted == TRI_NO ||
+        !member_id_is_known(leave->cluster.ours))
+        return false;
+    return leave->asked == LEAVE_ASKED_HOOK || (leave->asked == LEAVE_ASKED_HTTP && leave->pod_is_deleted == TRI_YES);
+}
+
+/* With OrderedReady, a pod is created only when all lower ones are ready and none of them is terminating. */
+static bool is_ordered(const struct restart_facts *facts)
+{
+    const struct stateful_set_facts *set = facts->leave->cluster.set;
+    return set != NULL && set->answer == API_FOUND && set->is_ordered;
+}
+
+/* Orders two terminating pods: by set, and within our set in the order in which the controller recreates them. With
+ * Parallel any order works, so follow a rolling update, which starts at the highest ordinal. */
+static bool goes_first(const struct restart_facts *facts, const struct other_pod *pod)
+{
+    if (pod->set_order != 0)
+        return pod->set_order < 0;
+    return is_ordered(facts) ? pod->ordinal < facts->leave->ordinal : pod->ordinal > facts->leave->ordinal;
+}
+
+/* A member that goes first counts as down until it is back. Any other terminating member may have been released before
+ * it saw our termination. After RESTART_MOMENT_MS it either waits for us, or has closed its client port. Its etcd
+ * then keeps voting while it waits for open streams, and so passes for healthy until it exits. */
+static bool counts_as_down(const struct restart_facts *facts, size_t index)
+{
+    const struct other_pod *pod = &facts->others[index];
+
+    if (is_ours(facts, index))
+        return false;
+    return !facts->health.is_healthy[index] ||
+           ((pod->is_terminating || pod->is_unread) &&
+            (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS || facts->health.is_silent[index]));
+}
+
+/* This is all that a pod can see of the deletion of its namespace: Kubernetes 1.33 and later delete the pods first, and
+ * keep the StatefulSet and the Role until they are gone. */
+static bool all_our_pods_terminate(const struct restart_facts *facts)
+{
+    const struct leave_facts *leave = facts->leave;
+    const struct member_list *list = members_of(facts);
+
+    for (size_t i = 0; leave->cluster.record != NULL && i < list->count; i++) {
+        const struct other_pod *pod = &facts->others[i];
+        bool is_gone = pod->answer == API_NOT_FOUND && !facts->health.is_healthy[i];
+        if (!is_ours(facts, i) && set_record_has_id(leave->cluster.record, list->members[i].id) &&
+            !pod->is_terminating && !is_gone)
+            return false;
+    }
+    return leave->cluster.record != NULL;
+}
+
+static bool is_scaled_down(const struct restart_facts *facts, size_t index)
+{
+    const struct member_owners owners = cluster_member_owners(&facts->leave->cluster);
+
+    return member_owner_is_scaled_down(&owners, &members_of(facts)->members[index], NULL);
+}
+
+/* True if this voter can come back while our pod still exists. A long absence alone does not rule that out. The removal
+ * of a scaled-down voter helps as much, and OrderedReady does not delay it. */
+static bool can_return(const struct restart_facts *facts, size_t index)
+{
+    const struct other_pod *pod = &facts->others[index];
+
+    if (facts->health.is_healthy[index] || (pod->answer != API_NOT_FOUND && !pod->is_terminating))
+        return true;
+    if (pod->set_order == 0 && is_ordered(facts) && pod->ordinal > facts->leave->ordinal &&
+        !is_scaled_down(facts, index))
+        return false;
+    return pod->answer != API_NOT_FOUND || pod->gone_for_ms < RESTART_GONE_MS ||
+           (!facts->is_orphaned && !all_our_pods_terminate(facts));
+}
+
+/* A learner that is down may be starting, or receiving a snapshot. */
+static bool will_be_promoted(const struct restart_facts *facts, size_t index)
+{
+    return members_of(facts)->members[index].is_learner && !is_ours(facts, index) && can_return(facts, index) &&
+           !is_scaled_down(facts, index);
+}
+
+static size_t count_coming_learners(const struct restart_facts *facts)
+{
+    size_t coming = 0;
+
+    for (size_t i = 0; i < members_of(facts)->count; i++)
+        coming += will_be_promoted(facts, i) ? 1 : 0;
+    return coming;
+}
+
+/* A lost volume or an emptyDir takes a voter out of the list before its successor is added. Only for a single site does
+ * the StatefulSet tell that from a scale-down. */
+bool restart_awaits_replacement(const struct restart_facts *facts)
+{
+    const struct leave_facts *leave = facts->leave;
+    bool is_scaled_down = !leave->has_other_sites && leave->cluster.set != NULL &&
+                          leave->cluster.set->answer == API_FOUND &&
+                          leave->cluster.set->replicas < FAULT_TOLERANT_VOTERS;
+
+    return facts->has_lost_third_voter && !is_scaled_down && count_coming_learners(facts) == 0;
+}
+
+bool restart_counts_as_stalled(bool was_stalled, const struct agent_report *report)
+{
+    return report->responded ? report->disk.state == DISK_STALLED : was_stalled;
+}
+
+bool restart_waits_for(const struct restart_facts *facts, size_t index)
+{
+    const struct member_list *list = members_of(facts);
+
+    if (list->members[index].is_learner)
+        return will_be_promoted(facts, index) && member_list_voter_count(list) < FAULT_TOLERANT_VOTERS;
+    return counts_as_down(facts, index) && can_return(facts, index);
+}
+
+/* Ranks a candidate for leader; lower is better. A rolling update runs from the highest ordinal down, so higher
+ * ordinals than ours are done, and of the rest the lowest restarts last. Members of other sets rank last: they may be
+ * far away, and nothing would transfer the leadership back. */
+static int64_t restart_rank(const struct leave_facts *leave, const struct member *member)
+{
+    enum { YET_TO_BE_ROLLED = 1 << 30 };
+    bool is_recorded = leave->cluster.record != NULL && leave->cluster.record->state == RECORD_CLUSTER;
+    int64_t ordinal = leave->cluster.set == NULL ? -1 : stateful_set_ordinal(leave->cluster.set->name, member->name);
+
+    if (is_recorded && !set_record_has_id(leave->cluster.record, member->id))
+        return INT64_MAX;
+    if (ordinal < 0 || leave->ordinal < 0)
+        return INT64_MAX - 1;
+    return ordinal > leave->ordinal ? ordinal : YET_TO_BE_ROLLED + ordinal;
+}
+
+static bool can_lead(const struct restart_facts *facts, size_t index)
+{
+    const struct leave_facts *leave = facts->leave;
+    const struct member *member = &members_of(facts)->members[index];
+
+    return !member->is_learner && !is_ours(facts, index) && facts->health.is_healthy[index] &&
+           !facts->others[index].is_terminating && cluster_is_caught_up(&leave->cluster, member->id);
+}
+
+static bool is_better(const struct leave_facts *leave, const struct member *a, const struct member *b)
+{
+    size_t rank_a = cluster_preference_rank(&leave->cluster, a), rank_b = cluster_preference_rank(&leave->cluster, b);
+    return rank_a != rank_b ? rank_a < rank_b : restart_rank(leave, a) < restart_rank(leave, b);
+}
+
+static struct member_id choose_leader(const struct restart_facts *facts)
+{
+    const struct member_list *list = members_of(facts);
+    const struct member *best = NULL;
+
+    for (size_t i = 0; i < list->count; i++)
+        if (can_lead(facts, i) && (best == NULL || is_better(facts->leave, &list->members[i], best)))
+            best = &list->members[i];
+    return best == NULL ? (struct member_id){0} : best->id;
+}
+
+static struct restart_decision transfer_leader(const struct restart_facts *facts)
+{
+    struct member_id next = choose_leader(facts);
+
+    if (!member_id_equals(facts->leave->cluster.leader, facts->leave->cluster.ours) || !member_id_is_known(next) ||
+        facts->leave->leader_moves_tried >= LEADER_MOVES_MAX)
+        return (struct restart_decision){0};
+    return (struct restart_decision){
+        .action = RESTART_MOVE_LEADER, .reason = REASON_RESTART_MOVE_LEADER, .target = next};
+}
+
+static struct restart_decision decide_by_voters(const struct restart_facts *facts)
+{
+    const struct member_list *list = members_of(facts);
+    const struct member *ours = member_list_find(list, facts->leave->cluster.ours);
+    struct restart_decision hold = {
+        .action = RESTART_HOLD, .reason = REASON_RESTART_QUORUM, .voters = member_list_voter_count(list)};
+    size_t learners = count_coming_learners(facts) + (restart_awaits_replacement(facts) ? 1 : 0);
+    size_t back = 0; /* the voters that serve once all that can return have returned */
+
+    if (ours == NULL || ours->is_learner)
+        return (struct restart_decision){0};
+    /* The quorum exists without us, and the pod whose turn it is may be waiting for our restart. */
+    if (facts->leave->has_lost_quorum && !facts->health.is_healthy[ours - list->members])
+        return (struct restart_decision){0};
+    if (facts->would_not_rejoin && facts->has_api && hold.voters > 1)
+        return (struct restart_decision){.action = RESTART_HOLD, .reason = REASON_PEER_CERTIFICATE_UNTRUSTED};
+    hold.left = back = hold.voters - 1;
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->members[i].is_learner || !counts_as_down(facts, i))
+            continue;
+        hold.left--;
+        back -= can_return(facts, i) ? 0 : 1;
+        if (facts->health.is_healthy[i])
+            hold.reason = REASON_RESTART_TURN;
+    }
+    if (hold.left >= quorum_size(hold.voters))
+        return transfer_leader(facts);
+    if (!facts->has_api || (back < quorum_size(hold.voters) && back + learners < quorum_size(hold.voters + learners)))
+        return (struct restart_decision){0};
+    return hold;
+}
+
+struct restart_decision restart_decide(const struct restart_facts *facts)
+{
+    if (!stops_after_us(facts))
+        return (struct restart_decision){0};
+    if (facts->list_is_remembered || cluster_has_member_list(&facts->leave->cluster))
+        return decide_by_voters(facts);
+    if (!facts->has_api || facts->without_quorum_ms < 0 ||
+        facts->without_quorum_ms >= election_over_ms(facts->leave->election_timeout_ms))
+        return (struct restart_decision){0};
+    return (struct restart_decision){.action = RESTART_HOLD, .reason = REASON_RESTART_ELECTION};
+}

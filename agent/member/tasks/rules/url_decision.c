@@ -1,0 +1,138 @@
+#include "url_decision.h"
+
+#include <string.h>
+
+static const struct member *our_voter(const struct url_facts *facts)
+{
+    const struct member *ours;
+
+    if (facts->view == NULL || facts->view->live != LIVE_REACHABLE ||
+        !cluster_id_equals(facts->view->cluster, facts->cluster))
+        return NULL;
+    ours = member_list_find(&facts->view->list, facts->ours);
+    return ours == NULL || ours->is_learner ? NULL : ours;
+}
+
+bool url_has_moved(const struct url_list *registered, const struct url_list *peer_urls)
+{
+    return registered->count > 0 && peer_urls->count > 0 && !url_list_overlaps(registered, peer_urls);
+}
+
+bool url_entry_is_stale(const struct url_facts *facts)
+{
+    const struct member *ours = our_voter(facts);
+    return ours != NULL && facts->peer_urls != NULL && url_has_moved(&ours->peer_urls, facts->peer_urls);
+}
+
+/* Ignores the scheme: http://a:2380 and https://a:2380 are the same port, which serves only one of them. */
+static bool is_same_address(const char *a, const char *b)
+{
+    struct url_parts url_a = url_split(a), url_b = url_split(b);
+    return url_a.scheme.length > 0 && url_b.scheme.length > 0 &&
+           url_equals(url_a.authority.start, url_b.authority.start);
+}
+
+bool url_scheme_is_stale(const struct url_facts *facts)
+{
+    const struct member *ours = our_voter(facts);
+
+    if (!url_entry_is_stale(facts))
+        return false;
+    for (size_t i = 0; i < ours->peer_urls.count; i++) {
+        bool is_ours = false;
+        for (size_t k = 0; k < facts->peer_urls->count; k++)
+            is_ours |= is_same_address(ours->peer_urls.url[i], facts->peer_urls->url[k]);
+        if (!is_ours)
+            return false;
+    }
+    return true;
+}
+
+/* A loopback URL, such as etcd's default, leads every peer to itself. */
+static bool is_local(const char *url)
+{
+    static const char *const hosts[] = {"://localhost:", "://127.0.0.1:", "://[::1]:"};
+
+    for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++)
+        if (strstr(url, hosts[i]) != NULL)
+            return true;
+    return false;
+}
+
+static bool former_url_works(const struct url_facts *facts, const struct member *ours)
+{
+    for (size_t i = 0; i < ours->peer_urls.count; i++) {
+        bool is_replaced = is_local(ours->peer_urls.url[i]);
+        for (size_t k = 0; k < facts->peer_urls->count; k++)
+            is_replaced |= is_same_address(ours->peer_urls.url[i], facts->peer_urls->url[k]);
+        if (!is_replaced && facts->former_reach[i] == REACH_ACCEPTS)
+            return true;
+    }
+    return false;
+}
+
+/* If the peers cannot reach our new URL, they must keep the quorum without us. With two voters or fewer that is never
+ * possible, so waiting would not help. */
+static bool others_keep_quorum(const struct url_facts *facts)
+{
+    const struct member_list *list = &facts->view->list;
+    size_t voters = member_list_voter_count(list);
+
+    return voters <= 2 || quorum_healthy_voters(list, &facts->health, facts->ours) >= quorum_size(voters);
+}
+
+bool url_respell(const char *url, char out_url[URL_BYTES])
+{
+    static const char mapped[] = {'[', ':', ':', 'f', 'f', 'f', 'f', ':'};
+    struct url_parts parts = url_split(url);
+    const char *host = parts.host.start;
+    size_t scheme = (size_t)(host - url), length = parts.host.length;
+
+    if (parts.scheme.length == 0 || parts.authority.start[0] == '[' || strlen(url) + sizeof "[::ffff:]" > URL_BYTES)
+        return false;
+    if (!url_host_is_name(&parts)) {
+        memcpy(out_url, url, scheme);
+        memcpy(out_url + scheme, mapped, sizeof mapped);
+        memcpy(out_url + scheme + sizeof mapped, host, length);
+        out_url[scheme + sizeof mapped + length] = ']';
+        memcpy(out_url + scheme + sizeof mapped + length + 1, host + length, strlen(host + length) + 1);
+        return true;
+    }
+    for (size_t i = scheme; i < scheme + length; i++)
+        if ((url[i] | 0x20) >= 'a' && (url[i] | 0x20) <= 'z') {
+            memcpy(out_url, url, strlen(url) + 1);
+            out_url[i] = (char)(url[i] ^ 0x20);
+            return true;
+        }
+    return false; /* a name without a letter, such as 10-0-0-1, has only one spelling */
+}
+
+/* True if the member is healthy, and on a different host than our URLs, for example after two volumes were swapped. */
+static bool runs_elsewhere(const struct url_facts *facts, const struct member *member)
+{
+    bool is_healthy = facts->health.is_healthy[member - facts->view->list.members];
+
+    for (size_t i = 0; i < member->client_urls.count; i++)
+        for (size_t k = 0; k < facts->peer_urls->count; k++)
+            is_healthy &= !url_has_host_of(member->client_urls.url[i], facts->peer_urls->url[k]);
+    return is_healthy && member->client_urls.count > 0;
+}
+
+struct url_decision url_decide(const struct url_facts *facts)
+{
+    const struct member *ours = our_voter(facts), *holder;
+
+    if (!url_entry_is_stale(facts))
+        return (struct url_decision){0};
+    holder = member_list_find_by_peer_url(&facts->view->list, facts->peer_urls);
+    if ((holder != NULL || facts->holder.is_held) && (holder == NULL || !runs_elsewhere(facts, holder)))
+        return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_TAKEN};
+    for (size_t i = 0; i < facts->peer_urls->count; i++)
+        if (facts->reach[i] != REACH_ACCEPTS)
+            return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_UNREACHABLE};
+    /* If the old URL does not work either, the update cannot make things worse. */
+    if (former_url_works(facts, ours) && !others_keep_quorum(facts))
+        return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_WAITS};
+    return (struct url_decision){
+        .action = URL_UPDATE, .reason = REASON_URL_CORRECTED, .needs_other_spelling = holder != NULL};
+}

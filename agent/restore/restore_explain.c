@@ -1,0 +1,374 @@
+/* The message for each decision of `etcd-usher restore`: what happened, the evidence, and what to do. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "restore_parts.h"
+#include "usher/cluster/record_restore.h"
+#include "usher/cluster/version.h"
+#include "restore/rules/restore_choice.h"
+#include "usher/member/join/observe.h"
+
+enum { USUAL_RESTORE_S = 45, MB = 1000 * 1000 };
+
+/* Writes the matching members, each by the name that --gone accepts for it, and returns `out`. */
+static const char *list_members(const struct restore_facts *facts,
+                                bool (*matches)(const struct restore_facts *facts, size_t index), const char *separator,
+                                char out[MESSAGE_BYTES])
+{
+    out[0] = '\0';
+    for (size_t i = 0; i < facts->members.list.count; i++) {
+        char id[ID_TEXT_BYTES];
+        if (matches(facts, i))
+            text_append(out, MESSAGE_BYTES, separator, "%s", restore_members_name(&facts->members, i, id));
+    }
+    return out;
+}
+
+static bool is_ready_behind_partition(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) && facts->members.of[index].presence == PRESENCE_READY;
+}
+
+static bool lacks_agent(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) && facts->members.of[index].presence == PRESENCE_ETCD_ONLY;
+}
+
+static bool is_gone(const struct restore_facts *facts, size_t index) { return facts->members.of[index].is_gone; }
+
+static bool needs_gone(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) || is_gone(facts, index);
+}
+
+static bool cannot_follow_or_is_gone(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_cannot_follow(facts, index) || is_gone(facts, index);
+}
+
+static bool is_older_or_gone(const struct restore_facts *facts, size_t index)
+{
+    return member_runs_older_etcd(&facts->members.of[index], version_parse(facts->local->etcd_version)) ||
+           is_gone(facts, index);
+}
+
+static bool is_unread_or_gone(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unread(facts, index) || is_gone(facts, index);
+}
+
+static bool could_bootstrap(const struct restore_facts *facts, size_t index)
+{
+    return facts->members.of[index].is_ours && facts->members.of[index].presence >= PRESENCE_AGENT &&
+           !is_unread_or_gone(facts, index);
+}
+
+/* For a remedy that ends in "--gone". */
+static void advise_gone(struct message *message, const struct restore_facts *facts, enum reason reason,
+                        bool (*matches)(const struct restore_facts *facts, size_t index))
+{
+    char members[MESSAGE_BYTES];
+
+    message_next(message, "%s=%s", reason_remedy(reason), list_members(facts, matches, ",", members));
+}
+
+static void explain_unreachable(struct message *message, const struct restore_facts *facts)
+{
+    char members[MESSAGE_BYTES];
+
+    if (list_members(facts, lacks_agent, ", ", members)[0] != '\0') {
+        message_seen(message, "the etcd of %s responds, but its agent does not, so nothing would stop that etcd",
+                     members);
+        message_next(message, "read the log of that agent, restart it or delete its pod, and check that network "
+                              "policies allow its port (2383). Then run the command again");
+        return;
+    }
+    if (list_members(facts, restore_member_is_unknown, ", ", members)[0] == '\0' &&
+        facts->mode == RESTORE_MODE_UNKNOWN) {
+        message_seen(message,
+                     "a member of another site is stopped, and does not report why: it may have begun a restore");
+        message_next(message, "check `etcd-usher status` at the other sites, and run the command again");
+        return;
+    }
+    message_seen(message, "no response from %s", list_members(facts, restore_member_is_unknown, ", ", members));
+    if (list_members(facts, is_ready_behind_partition, ", ", members)[0] != '\0')
+        message_next(
+            message,
+            "%s: Kubernetes reports the pod as ready, so the network may be partitioned. Check the pod network and its "
+            "policies (port 2383). If the node is down, its pods turn unready within a minute: try again then",
+            members);
+    else
+        advise_gone(message, facts, REASON_RESTORE_UNREACHABLE, needs_gone);
+}
+
+/* --gone would leave no member to bootstrap if every volume is damaged. */
+static void advise_unread(struct message *message, const struct restore_facts *facts)
+{
+    char members[MESSAGE_BYTES];
+
+    if (list_members(facts, could_bootstrap, ",", members)[0] != '\0')
+        message_next(message,
+                     "run `etcd-usher status` in that pod to see the cause. To restore without that member "
+                     "and its data, run the same command with --gone=%s",
+                     list_members(facts, is_unread_or_gone, ",", members));
+    else
+        message_next(
+            message,
+            "run `etcd-usher status` in that pod to see the cause. No other member could bootstrap, "
+            "so if its data is damaged, restore a snapshot and accept with --allow-older that it may be older");
+}
+
+static void add_relatives(struct message *message, const struct restore_members *members)
+{
+    for (size_t i = 0; i < members->relative_count; i++)
+        message_seen(message, "%s%s belongs to cluster %" PRIx64 ", which has %s", i > 0 ? "; " : "",
+                     members->relatives[i].url, members->relatives[i].cluster.value,
+                     members->relatives[i].serves ? "a quorum" : "no quorum");
+    if (members->relative_count == 0)
+        message_seen(message, "no agent of such a cluster responds");
+}
+
+static void advise_to_join(struct message *message, const struct restore_run *run)
+{
+    const struct relative *relative = &run->facts.members.relatives[0];
+    struct bounded_text command USHER_CLEANUP(bounded_text_done) = {.max_bytes = MESSAGE_BYTES};
+
+    restore_add_join_command(&command, run->admin->settings, relative->cluster);
+    message_next(message,
+                 "to keep that cluster and archive the data of this site, %srun %s here. To give up that "
+                 "cluster instead, stop its pods first",
+                 relative->serves ? "" : "recover its quorum at that site, and then ", bounded_text_c(&command));
+}
+
+static void add_join_problem(struct message *message, const struct restore_run *run, const char *slot)
+{
+    static const struct terminal plain = {0};
+    const struct restore_request *request = &run->admin->usher.record.restore;
+    const struct volume_report *report = run->progress.reports[restore_request_find(request, slot) - request->members];
+    char clean[JOIN_PROBLEM_BYTES];
+
+    terminal_text_clean(&plain, report->join_problem, clean, sizeof clean);
+    message_seen(message, "%s reports: %s", slot,
+                 report->abilities.is_writable == TRI_NO ? "its volume cannot be written" : clean);
+}
+
+static bool is_volume_of_gone_member(const struct restore_facts *facts, const struct restore_source *source)
+{
+    size_t at = restore_members_find(&facts->members, source->name);
+
+    return source->is_volume && at < facts->members.list.count && is_gone(facts, at);
+}
+
+static void add_newest_source(struct message *message, const struct restore_run *run)
+{
+    const struct restore_source *newest = restore_sources_newest(&run->facts.sources, run->facts.local->record);
+    struct bounded_text command USHER_CLEANUP(bounded_text_done) = {.max_bytes = MESSAGE_BYTES};
+    char source[SOURCE_TEXT_BYTES], gone[MESSAGE_BYTES];
+
+    if (newest == NULL)
+        return;
+    restore_describe_source(newest, source, sizeof source);
+    if (is_volume_of_gone_member(&run->facts, newest)) {
+        message_seen(message, "the newest is %s, which a rescue uses only if --gone does not name it", source);
+        return;
+    }
+    if (run->history.continues_to >= newest->revision) { /* this also works where the folder is ambiguous */
+        message_seen(message, "the newest is %s, which the same command restores with --to-revision=%" PRIu64, source,
+                     run->history.continues_to);
+        return;
+    }
+    if (run->facts.has_target) { /* the user does not want the newest, and the source may be an uploaded file */
+        message_seen(message, "the target is revision %" PRIu64 ", and the newest is %s", run->facts.chosen.revision,
+                     source);
+        return;
+    }
+    restore_add_command(
+        &command, run->admin->settings, newest,
+        strstr(newest->name, "://") != NULL && newest->is_volume ? "" : list_members(&run->facts, is_gone, ",", gone));
+    message_seen(message, "the newest is %s, which %s restores%s", source, bounded_text_c(&command),
+                 newest->is_volume && strstr(newest->name, "://") != NULL ? " when run at that site" : "");
+}
+
+/* etcd waits until it has applied the Raft index in a simple token, which the new cluster may not reach for months. */
+static void advise_clients(struct message *message, const struct restore_run *run)
+{
+    const struct world *world = run->admin->world;
+    struct etcd_flags flags = {0};
+    const char *tokens;
+
+    if (run->admin->settings->tls.user[0] == '\0')
+        return;
+    world->host.read_etcd_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
+    tokens = etcd_flags_value(&flags, FLAG_AUTH_TOKEN);
+    if (strncmp(tokens, "jwt", strlen("jwt")) == 0)
+        return;
+    if (tokens[0] != '\0')
+        message_append(message, ". Restart all clients that were logged in");
+    else
+        message_append(message, ". Unless etcd uses JWT, restart all clients that were logged in");
+    message_append(message, ": requests with a simple token of the old cluster time out");
+}
+
+static void add_result(struct message *message, const struct restore_run *run)
+{
+    const struct usher *usher = &run->admin->usher;
+    const struct restore_request *request = &usher->record.restore;
+    char age[24];
+    size_t voters = member_list_voter_count(&usher->view.list);
+
+    message_append(message,
+                   ": cluster %" PRIx64 " has replaced %" PRIx64 ", is at revision %" PRIu64
+                   ", has %zu voter%s and accepts writes. Requested %s ago",
+                   usher->record.cluster.value, request->replaces.value,
+                   cluster_view_revision(&usher->view, usher->record.cluster), voters, voters == 1 ? "" : "s",
+                   restore_age_text(request->at_s, age));
+    if (!restore_request_joins(request))
+        message_append(message, ", from %s (revision %" PRIu64 ")", request->location, request->revision);
+    if (request->state == REQUEST_VERIFIED)
+        message_append(message, ". This run changed nothing; to restore a second time, use --again");
+    for (size_t i = 0; i < request->member_count; i++)
+        if (request->members[i].is_lost &&
+            !member_id_is_known(set_record_slot(&usher->record, request->members[i].slot)))
+            message_append(message,
+                           ". %s was declared lost: it joins when it starts again, with its old volume or a new one",
+                           request->members[i].slot);
+    advise_clients(message, run);
+}
+
+static void add_progress(struct message *message, const struct restore_run *run,
+                         const struct restore_decision *decision)
+{
+    const struct usher *usher = &run->admin->usher;
+    char endpoints[ADMIN_TEXT_BYTES];
+
+    if (decision->reason == REASON_RESTORE_STOPPING && set_record_restore_awaited(&usher->record) != NULL) {
+        message_seen(message, "%s has not confirmed that its etcd has stopped", decision->slot);
+    } else if (decision->reason != REASON_RESTORE_JOINING) {
+        message_seen(message, "%s has the snapshot, and has not bootstrapped the new cluster yet", decision->slot);
+    } else if (decision->slot != NULL) {
+        message_seen(message, "%s is not a healthy voter yet", decision->slot);
+    } else if (run->write_problem[0] != '\0') {
+        message_seen(message, "a write was not accepted: %s", run->write_problem);
+    } else {
+        admin_describe_endpoints(run->admin, endpoints);
+        message_seen(message, "no linearizable read succeeds%s%s", endpoints[0] != '\0' ? ": " : "", endpoints);
+    }
+}
+
+static void add_evidence(struct message *message, const struct restore_run *run,
+                         const struct restore_decision *decision)
+{
+    const struct usher *usher = &run->admin->usher;
+    const struct restore_request *request = &usher->record.restore;
+    char detail[RESTORE_STATUS_BYTES], members[MESSAGE_BYTES], age[24];
+
+    switch ((int)decision->reason) {
+    case REASON_SNAPSHOT_TOO_NEW:
+    case REASON_RESTORE_UNUSABLE:
+        restore_describe_objection(&usher->facts, detail, sizeof detail);
+        message_seen(message, "%s", detail);
+        break;
+    case REASON_RESTORE_SITE_RUNS:
+        message_seen(message, "%s", list_members(&run->facts, restore_member_runs_elsewhere, ", ", members));
+        break;
+    case REASON_RESTORE_NO_SPACE:
+        message_seen(message, "%s needs at least %" PRId64 " MB in addition to its old data", decision->slot,
+                     restore_needed_bytes(&usher->facts) / MB);
+        break;
+    case REASON_RESTORE_RELATIVE_RUNS:
+    case REASON_RESTORE_JOIN_UNCLEAR: add_relatives(message, &run->facts.members); break;
+    case REASON_RESTORE_CANNOT_JOIN: add_join_problem(message, run, decision->slot); break;
+    case REASON_RESTORE_CHANGED:
+        message_seen(message, "the cluster had no quorum when this command began, and has one again");
+        break;
+    case REASON_CLUSTERS_DISAGREE:
+        message_seen(message, "%s belongs to another cluster, so no member could join the restored one",
+                     decision->slot);
+        break;
+    case REASON_RESTORE_OLDER:
+    case REASON_RESCUE_NOTHING_LEFT: add_newest_source(message, run); break;
+    case REASON_RESTORE_STOPPING:
+    case REASON_RESTORE_AWAITED:
+    case REASON_RESTORE_JOINING: add_progress(message, run, decision); break;
+    case REASON_RESTORE_IN_PROGRESS:
+    case REASON_RESTORE_REPEATED:
+        message_seen(message, "requested %s ago, from %s", restore_age_text(request->at_s, age),
+                     request->location[0] != '\0' ? request->location : "the cluster of another site");
+        if (decision->reason == REASON_RESTORE_REPEATED && !restore_has_quorum(&run->facts))
+            message_seen(message, "; this run restored nothing, and reached no quorum of the restored cluster");
+        else if (decision->reason == REASON_RESTORE_REPEATED)
+            message_seen(message, "; this run restored nothing, and the cluster is now at revision %" PRIu64,
+                         run->facts.live_revision);
+        if (decision->slot != NULL)
+            message_seen(message, "; %s bootstraps it. If its volume is lost, add --gone=%s to continue without it",
+                         decision->slot, decision->slot);
+        break;
+    case REASON_RESTORE_REVISION_LOW:
+        message_seen(message, "the revision is %" PRIu64 ", but at least %" PRIu64 " was expected",
+                     cluster_view_revision(&usher->view, usher->record.cluster), request->min_revision);
+        break;
+    case REASON_RESTORE_WITHDRAWN: message_seen(message, "%s", request->why); break;
+    case REASON_RECORD_NOT_READABLE: message_seen(message, "%.1000s", usher->observed.record_problem.text); break;
+    case REASON_RESTORE_COMPLETE: add_result(message, run); break;
+    default:
+        if (decision->slot != NULL && decision->slot[0] != '\0')
+            message_seen(message, "member %s", decision->slot);
+    }
+}
+
+static void explain_unread_set(struct message *out)
+{
+    message_set(out, "not checked: whether a pod that the set record does not list holds newer data");
+    message_seen(out, "no member list is left, and the StatefulSet cannot be read");
+    message_next(
+        out,
+        "check that the Kubernetes API is available and that the pod's Role allows `get` on its StatefulSet, and run "
+        "the command again");
+}
+
+/* While a restore takes its usual time, there is nothing for the user to do. */
+static bool is_ordinary_wait(const struct restore_run *run, const struct restore_decision *decision)
+{
+    return decision->step == STEP_WAIT && time(NULL) - run->admin->usher.record.restore.at_s < USUAL_RESTORE_S;
+}
+
+void restore_explain(const struct restore_run *run, const struct restore_decision *decision, struct message *out)
+{
+    enum reason reason = decision->reason == REASON_SNAPSHOT_TOO_NEW ? REASON_RESTORE_UNUSABLE : decision->reason;
+
+    if (reason == REASON_RESCUE_UNREAD && decision->slot == NULL) {
+        explain_unread_set(out);
+        return;
+    }
+    message_set(out, "%s",
+                reason == REASON_RESTORE_AWAITED ? "the old cluster has stopped: waiting for the new one"
+                                                 : reason_sentence(reason));
+    if (reason == REASON_RESTORE_UNREACHABLE)
+        explain_unreachable(out, &run->facts);
+    else
+        add_evidence(out, run, decision);
+    if (decision->step == STEP_ELSEWHERE)
+        message_next(out, "run the same command on %s", decision->slot);
+    else if (reason == REASON_RESCUE_UNREAD)
+        advise_unread(out, &run->facts);
+    else if (reason == REASON_RESTORE_NO_SPACE || reason == REASON_RESTORE_READ_ONLY)
+        advise_gone(out, &run->facts, reason, cannot_follow_or_is_gone);
+    else if (reason == REASON_RESTORE_OLDER_ETCD)
+        advise_gone(out, &run->facts, reason, is_older_or_gone);
+    else if (reason == REASON_RESTORE_RELATIVE_RUNS)
+        advise_to_join(out, run);
+    else if (reason == REASON_RESTORE_AWAITED && !is_ordinary_wait(run, decision))
+        message_next(out,
+                     "read the log of %s. If its node is lost, run the same restore command with --gone=%s to continue "
+                     "without it. To start over, run it with --again",
+                     decision->slot, decision->slot);
+    else if (reason == REASON_RESTORE_UNUSABLE && restore_needs_password_reset(&run->admin->usher.facts))
+        message_next(out, "to give root that password in the restored data, run the same command with "
+                          "--reset-root-password");
+    else if (reason == REASON_CLUSTERS_DISAGREE)
+        message_next(out, "remove that address from --endpoints (chart: join.endpoints) on all members first");
+    else if (reason != REASON_RESTORE_UNREACHABLE && !is_ordinary_wait(run, decision) && reason_needs_action(reason))
+        message_next(out, "%s", reason_remedy(reason));
+}

@@ -1,0 +1,387 @@
+#include "restore_decision.h"
+
+#include <string.h>
+
+#include "restore_rows.h"
+#include "usher/cluster/record_restore.h"
+#include "usher/cluster/version.h"
+#include "restore_choice.h"
+
+/* Restoring a running cluster is a deliberate rollback. During an outage the user expects the newest data. */
+static bool accepts_older_source(const struct restore_facts *facts)
+{
+    return restore_has_quorum(facts) || facts->allows_older;
+}
+
+/* What an unknown volume holds cannot change the choice of a source that the user has named, and accepts as older. A
+ * rescue promises the newest volume, so there each unknown one has to be named with --gone. */
+static bool ignores_unknown_data(const struct restore_facts *facts)
+{
+    return accepts_older_source(facts) && facts->mode != RESTORE_FROM_VOLUME;
+}
+
+static bool responds(const struct member_facts *member) { return member->presence >= PRESENCE_ETCD_ONLY; }
+
+/* --- the members -------------------------------------------------------------------------------------------------- */
+/* Without its agent, nothing would stop an etcd that is known to run. */
+static bool runs_unattended(const struct member_facts *member)
+{
+    return member->presence == PRESENCE_READY || member->presence == PRESENCE_ETCD_ONLY;
+}
+
+/* A pod that does not exist runs no etcd, so only its data is in question. */
+bool restore_member_is_lost(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return member->is_gone || (member->presence == PRESENCE_DOWN &&
+                               (member->is_empty || ignores_unknown_data(facts) || is_abandoned(facts)));
+}
+
+bool restore_member_is_unknown(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    if (is_abandoned(facts) || (!member->is_ours && facts->mode == RESTORE_BY_JOINING))
+        return false;
+    if (member->is_ours && runs_unattended(member))
+        return !member->is_empty;
+    return !responds(member) && !member->is_empty && !restore_member_is_lost(facts, index);
+}
+
+/* A pod stays ready for up to a minute after its node has failed. */
+static bool is_gone_but_ready(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) && facts->members.of[index].is_gone &&
+           facts->members.of[index].presence == PRESENCE_READY;
+}
+
+static bool may_be_starting(const struct restore_facts *facts, size_t index)
+{
+    return restore_member_is_unknown(facts, index) && !is_gone_but_ready(facts, index);
+}
+
+bool restore_member_runs_elsewhere(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return !member->is_ours && facts->mode != RESTORE_BY_JOINING && responds(member) &&
+           member->presence != PRESENCE_STOPPED;
+}
+
+static bool has_old_agent(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return member->is_ours && member->presence == PRESENCE_NO_REQUESTS && !member->is_empty && !is_abandoned(facts);
+}
+
+/* Its agent responds but reports no revision: either not yet, or because the database is damaged. */
+static bool hides_its_data(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return !restore_has_quorum(facts) && facts->mode != RESTORE_BY_JOINING &&
+           member->presence >= PRESENCE_NO_REQUESTS && !member->is_empty && member->applied_index == 0;
+}
+
+static bool has_not_reported(const struct restore_facts *facts, size_t index)
+{
+    return hides_its_data(facts, index) && !facts->members.of[index].is_gone;
+}
+
+bool restore_member_is_unread(const struct restore_facts *facts, size_t index)
+{
+    return has_not_reported(facts, index) && !ignores_unknown_data(facts) && !is_abandoned(facts);
+}
+
+static bool may_overlook_a_volume(const struct restore_facts *facts)
+{
+    return facts->members.may_lack_pods && facts->mode != RESTORE_BY_JOINING && !ignores_unknown_data(facts);
+}
+
+/* Its old data stays, so the new data needs space of its own. */
+static bool lacks_space(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return member->is_ours && !member->is_gone && member_lacks_space(member, restore_needed_bytes(facts->local));
+}
+
+bool restore_member_cannot_follow(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return lacks_space(facts, index) ||
+           (member->is_ours && !member->is_gone && member->abilities.is_writable == TRI_NO);
+}
+
+/* The restored cluster has the version of the member that bootstraps it. */
+static bool runs_older_etcd(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return !member->is_gone && member_runs_older_etcd(member, version_parse(facts->local->etcd_version));
+}
+
+static bool is_at_another_site(const struct restore_facts *facts, size_t index)
+{
+    return !facts->members.of[index].is_ours;
+}
+
+/* A member with an empty volume refuses to join while a configured endpoint reports a foreign cluster (G5). */
+static const char *find_foreign_endpoint(const struct restore_facts *facts)
+{
+    const struct cluster_view *view = facts->local->view;
+    const struct set_record *record = facts->local->record;
+
+    for (size_t i = 0; view != NULL && i < view->endpoint_count; i++)
+        if (!view->endpoints[i].is_remembered && cluster_id_differs(view->endpoints[i].cluster, record->cluster) &&
+            !set_record_replaced(record, view->endpoints[i].cluster))
+            return view->endpoints[i].address;
+    return NULL;
+}
+
+/* The name of the first member that matches; NULL if there is none. */
+static const char *find(const struct restore_facts *facts,
+                        bool (*matches)(const struct restore_facts *facts, size_t index))
+{
+    for (size_t i = 0; i < facts->members.list.count; i++)
+        if (matches(facts, i))
+            return facts->members.list.members[i].name;
+    return NULL;
+}
+
+/* --- the source --------------------------------------------------------------------------------------------------- */
+static size_t local_index(const struct restore_facts *facts)
+{
+    return restore_members_find(&facts->members, facts->local->settings.slot_name);
+}
+
+static struct restore_decision choose_volume(const struct restore_facts *facts)
+{
+    struct admin_decision rescue = rescue_decide(&facts->volumes);
+    size_t chosen = restore_choose_volume(&facts->members, local_index(facts));
+
+    if (restore_has_quorum(facts))
+        return refuse(REASON_RESCUE_NOT_NEEDED);
+    if (rescue.reason == REASON_RESCUE_NOT_NEEDED && set_record_restore_is_pending(facts->local->record))
+        return refuse(REASON_RESTORE_IN_PROGRESS); /* a quorum's volumes exist: --cancel starts them again */
+    if (!is_abandoned(facts) &&
+        (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
+        return refuse(rescue.reason);
+    if (chosen == facts->members.list.count)
+        return refuse(REASON_RESCUE_NOTHING_LEFT);
+    return step(chosen == local_index(facts) ? STEP_STAGE : STEP_ELSEWHERE, REASON_RESCUE_NEWEST,
+                facts->members.list.members[chosen].name);
+}
+
+/* The claimant of an abandoned cluster keeps its part, because every other pod sends the command back to it. A
+ * temporary pod sees no candidate, and checks the snapshot itself. */
+static struct restore_decision choose_member(const struct restore_facts *facts)
+{
+    const struct set_record *record = facts->local->record;
+    size_t chosen = restore_choose_for_snapshot(&facts->members, local_index(facts));
+    bool is_local_gone = is_gone(facts, facts->local->settings.slot_name);
+    bool keeps_claim = record->state == RECORD_CLAIMED && is_local(facts, record->claim.slot) && !is_local_gone;
+
+    if (chosen < facts->members.list.count && chosen != local_index(facts) && !keeps_claim)
+        return step(STEP_ELSEWHERE, REASON_RESTORE_OTHER_MEMBER, facts->members.list.members[chosen].name);
+    return is_local_gone ? refuse(REASON_RESTORE_NO_MEMBER) : step(STEP_STAGE, REASON_SNAPSHOT_COMES, NULL);
+}
+
+static const struct restore_source *find_newer(const struct restore_facts *facts, const struct restore_source *chosen)
+{
+    const struct restore_source *newest = restore_sources_newest(&facts->sources, facts->local->record);
+
+    return newest != NULL && restore_source_is_newer(facts->local->record, newest, chosen) ? newest : NULL;
+}
+
+const struct restore_source *restore_newer_source(const struct restore_facts *facts)
+{
+    return find_newer(facts, &facts->chosen);
+}
+
+/* --- the checks --------------------------------------------------------------------------------------------------- */
+/* The plugin answers restore-old-agent with a method that has none of these checks, so it comes last. */
+static struct restore_decision check_members(const struct restore_facts *facts, const struct restore_source *chosen)
+{
+    const char *name;
+
+    if ((name = find(facts, restore_member_runs_elsewhere)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_SITE_RUNS, name);
+    if ((name = find(facts, is_gone_but_ready)) != NULL && !facts->is_node_wait_over) /* staging uses that time */
+        return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
+    if ((name = find(facts, restore_member_is_unknown)) != NULL || facts->members.is_incomplete)
+        return step(STEP_REFUSE, REASON_RESTORE_UNREACHABLE, name);
+    if ((name = find(facts, restore_member_is_unread)) != NULL || may_overlook_a_volume(facts))
+        return step(STEP_REFUSE, REASON_RESCUE_UNREAD, name);
+    if (facts->mode != RESTORE_BY_JOINING && !accepts_older_source(facts) && find_newer(facts, chosen) != NULL)
+        return refuse(REASON_RESTORE_OLDER);
+    if ((name = find(facts, has_old_agent)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_OLD_AGENT, name);
+    return step(STEP_REQUEST, REASON_RESTORE_CHECKED, NULL);
+}
+
+/* Check the snapshot before the members, so that a temporary pod, which sees no members, still gets a result for it. */
+static struct restore_decision check_staged(const struct restore_facts *facts)
+{
+    enum restore_objection objection = restore_object(facts->local);
+    const char *name;
+
+    if (objection != OBJECTION_NONE)
+        return refuse(objection == OBJECTION_TOO_NEW ? REASON_SNAPSHOT_TOO_NEW : REASON_RESTORE_UNUSABLE);
+    if ((name = find_foreign_endpoint(facts)) != NULL)
+        return step(STEP_REFUSE, REASON_CLUSTERS_DISAGREE, name);
+    if ((name = find(facts, runs_older_etcd)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_OLDER_ETCD, name);
+    return check_members(facts, &facts->chosen);
+}
+
+/* An agent without restore requests cannot run this command, so its volume is judged here, by its report. */
+static struct restore_decision redirect(const struct restore_facts *facts, struct restore_decision elsewhere)
+{
+    size_t at = restore_members_find(&facts->members, elsewhere.slot);
+
+    return has_old_agent(facts, at)
+               ? check_members(facts, &(struct restore_source){.revision = facts->members.of[at].revision})
+               : elsewhere;
+}
+
+struct cluster_id restore_cluster_to_join(const struct restore_facts *facts)
+{
+    const struct restore_members *members = &facts->members;
+    struct cluster_id found = {0};
+
+    for (size_t i = 0; i < members->relative_count; i++)
+        if (members->relatives[i].serves && !cluster_id_differs(members->relatives[i].cluster, facts->joins))
+            found = members->relatives[i].cluster;
+    return found;
+}
+
+static struct restore_decision check_join(const struct restore_facts *facts)
+{
+    const struct restore_members *members = &facts->members;
+    size_t serving = 0;
+
+    for (size_t i = 0; i < members->relative_count; i++)
+        serving += members->relatives[i].serves ? 1 : 0;
+    if (cluster_id_is_known(facts->joins) ? !cluster_id_is_known(restore_cluster_to_join(facts)) : serving > 1)
+        return refuse(REASON_RESTORE_JOIN_UNCLEAR);
+    if (serving == 0 && !members->is_replaced_elsewhere && find(facts, is_at_another_site) == NULL &&
+        !facts->local->record->has_others)
+        return refuse(REASON_RESTORE_NO_SITE);
+    return check_members(facts, NULL);
+}
+
+/* STEP_UNKNOWN: there is nothing to wait for. */
+static struct restore_decision await_members(const struct restore_facts *facts)
+{
+    const char *name;
+
+    if (((name = find(facts, has_not_reported)) != NULL || may_overlook_a_volume(facts)) && !facts->is_wait_over)
+        return step(STEP_WAIT, REASON_RESCUE_UNREAD, name);
+    if ((name = find(facts, may_be_starting)) != NULL && !facts->is_wait_over)
+        return step(STEP_WAIT, REASON_RESTORE_UNREACHABLE, name);
+    return step(STEP_UNKNOWN, REASON_UNKNOWN, NULL);
+}
+
+static struct restore_decision decide_new_restore(const struct restore_facts *facts)
+{
+    bool joins = facts->mode == RESTORE_BY_JOINING;
+    struct restore_decision decision = await_members(facts);
+    const char *name;
+
+    if (!joins && facts->members.relative_count > 0)
+        return step(STEP_REFUSE, REASON_RESTORE_RELATIVE_RUNS, facts->members.relatives[0].url);
+    if (facts->mode == RESTORE_FROM_SNAPSHOT && facts->is_outage_confirmed && restore_has_quorum(facts))
+        return refuse(REASON_RESTORE_CHANGED);
+    if (decision.step != STEP_UNKNOWN)
+        return decision;
+    decision = joins                                ? check_join(facts)
+               : facts->mode == RESTORE_FROM_VOLUME ? choose_volume(facts)
+                                                    : choose_member(facts);
+    if (decision.step == STEP_REFUSE)
+        return decision;
+    if ((name = find(facts, lacks_space)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_NO_SPACE, name);
+    if ((name = find(facts, restore_member_cannot_follow)) != NULL)
+        return step(STEP_REFUSE, REASON_RESTORE_READ_ONLY, name);
+    if (decision.step == STEP_ELSEWHERE)
+        return redirect(facts, decision);
+    return decision.step == STEP_STAGE && facts->is_staged ? check_staged(facts) : decision;
+}
+
+struct restore_decision restore_decide(const struct restore_facts *facts)
+{
+    const struct set_record *record = facts->local != NULL ? facts->local->record : NULL;
+    struct restore_decision decision;
+
+    if (record == NULL || record->state == RECORD_UNKNOWN || facts->mode == RESTORE_MODE_UNKNOWN)
+        return refuse(REASON_RECORD_NOT_READABLE);
+    if (record->state == RECORD_UNREADABLE) /* one slow response from the API server can cause this */
+        return step(facts->is_wait_over ? STEP_REFUSE : STEP_WAIT, REASON_RECORD_NOT_READABLE, NULL);
+    if (!cluster_id_is_known(restore_target_cluster(record)))
+        return refuse(REASON_RESTORE_NO_CLUSTER);
+    if (record->has_migrated_away)
+        return refuse(REASON_MOVED_AWAY);
+    decision = restore_with_earlier_request(facts);
+    return decision.step != STEP_UNKNOWN ? decision : decide_new_restore(facts);
+}
+
+/* The last restore's minimum counts too, at any site: every trace of the cluster that it created may be lost. */
+static uint64_t highest_revision(const struct restore_facts *facts)
+{
+    uint64_t highest = facts->local->record->restore.min_revision;
+
+    highest = facts->members.min_revision > highest ? facts->members.min_revision : highest;
+    highest = facts->live_revision > highest ? facts->live_revision : highest;
+    highest = facts->highest_backup > highest ? facts->highest_backup : highest;
+    highest = facts->chosen.revision > highest ? facts->chosen.revision : highest;
+    for (size_t i = 0; i < facts->sources.count; i++)
+        highest = facts->sources.list[i].revision > highest ? facts->sources.list[i].revision : highest;
+    return highest;
+}
+
+static bool is_awaited_elsewhere(const struct restore_facts *facts, size_t index)
+{
+    return is_at_another_site(facts, index) && !facts->members.of[index].is_gone;
+}
+
+/* The agents compare the source with each volume once its etcd has stopped. --allow-older waives that only if the user
+ * has accepted to lose what a volume holds. */
+static bool accepts_newer_data(const struct restore_facts *facts)
+{
+    bool has_newer_volume = find(facts, hides_its_data) != NULL;
+
+    for (size_t i = 0; i < facts->sources.count; i++)
+        has_newer_volume |=
+            facts->sources.list[i].is_volume && facts->sources.list[i].revision > facts->chosen.revision;
+    return restore_has_quorum(facts) || (facts->allows_older && has_newer_volume);
+}
+
+void restore_request_of(const struct restore_facts *facts, uint64_t bump, struct restore_request *out)
+{
+    const struct join_facts *local = facts->local;
+
+    *out = (struct restore_request){.replaces = restore_target_cluster(local->record),
+                                    .accepts_newer_data = accepts_newer_data(facts)};
+    for (size_t i = 0; i < facts->members.list.count; i++) {
+        struct restore_member *member =
+            facts->members.of[i].is_ours ? restore_request_add(out, facts->members.list.members[i].name) : NULL;
+        if (member != NULL)
+            member->is_lost = restore_member_is_lost(facts, i);
+    }
+    if (facts->mode == RESTORE_BY_JOINING && cluster_id_is_known(restore_cluster_to_join(facts)))
+        restore_request_name_cluster(out, restore_cluster_to_join(facts));
+    if (facts->mode == RESTORE_BY_JOINING)
+        return;
+    memcpy(out->slot, local->settings.slot_name, sizeof out->slot);
+    memcpy(out->location, facts->chosen.name, sizeof out->location);
+    memcpy(out->sha256, local->snapshot.sha256, sizeof out->sha256);
+    out->snapshot_bytes = local->snapshot.bytes;
+    out->is_for_outage = !restore_has_quorum(facts);
+    out->awaits_sites = find(facts, is_awaited_elsewhere) != NULL;
+    out->revision = facts->chosen.revision;
+    out->min_revision = highest_revision(facts) + bump;
+}

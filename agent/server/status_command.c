@@ -1,0 +1,200 @@
+/* `etcd-usher status`: prints the sidecar's status, as a table on a terminal and otherwise as the sidecar's JSON. */
+#include <langinfo.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/ioctl.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "usher/cli/commands.h"
+#include "usher/server/control.h"
+#include "usher/status/status_formats.h"
+
+enum { STATUS_LIMIT_MS = 5000, POLL_WAIT_MS = 1800, RETRY_MS = 30, WATCH_EVERY_MS = 1000, TABLE_BYTES = 256 * 1024 };
+enum { RECENT_MS = ROUND_EVERY_MS + POLL_WAIT_MS };
+
+struct screen {
+    struct terminal terminal;
+    size_t rows; /* 0 = unknown */
+};
+
+static void read_screen(struct screen *out)
+{
+    const char *term = getenv("TERM"), *no_colour = getenv("NO_COLOR");
+    struct winsize size = {0};
+    bool is_terminal = isatty(STDOUT_FILENO) == 1;
+
+    *out = (struct screen){
+        .terminal = {.columns = TABLE_COLUMNS, .is_utf8 = strcasecmp(nl_langinfo(CODESET), "UTF-8") == 0}};
+    out->terminal.has_colour =
+        is_terminal && (no_colour == NULL || no_colour[0] == '\0') && (term == NULL || strcmp(term, "dumb") != 0);
+    if (is_terminal && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) {
+        out->terminal.columns = size.ws_col;
+        out->rows = size.ws_row;
+    }
+}
+
+static bool make_table(const char *text, const struct screen *screen, struct bounded_text *out, struct usher_error *err)
+{
+    json_error_t problem;
+    json_t *status = json_loads(text, 0, &problem);
+    bool is_made = json_is_object(status) && status_table_write(status, &screen->terminal, out);
+
+    if (!json_is_object(status))
+        usher_error_set(err, "the sidecar's response is not valid JSON: %s", problem.text);
+    else if (!is_made)
+        usher_error_set(err, "not enough memory for the status table");
+    json_decref(status);
+    return is_made;
+}
+
+/* Returns true if the sidecar has polled all members recently. */
+static bool has_recent_poll(const char *text)
+{
+    json_t *status = json_loads(text, 0, NULL);
+    const json_t *age = json_object_get(json_object_get(status, "age_seconds"), "members_asked");
+    bool is_recent = json_is_number(age) && json_number_value(age) * 1000 <= (double)RECENT_MS;
+
+    json_decref(status);
+    return is_recent;
+}
+
+/* The sidecar polls the other members only on demand, so the first request waits for that poll. */
+static bool ask_sidecar(const char *plan_dir, struct control_verdict *out_verdict, struct bounded_text *out,
+                        struct usher_error *err)
+{
+    const struct timespec pause = {.tv_nsec = RETRY_MS * 1000000L};
+    struct deadline until = deadline_in_ms(POLL_WAIT_MS);
+
+    for (;;) {
+        bounded_text_reset(out);
+        if (!control_ask(plan_dir, CONTROL_STATUS, deadline_in_ms(STATUS_LIMIT_MS), NULL, NULL, out_verdict, out, err))
+            return false;
+        if (out_verdict->exit != USHER_EXIT_DONE || has_recent_poll(bounded_text_c(out)) || deadline_is_over(until))
+            return true;
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+static bool wants_json(const struct settings *settings)
+{
+    if (settings->output == STATUS_OUTPUT_UNKNOWN)
+        return isatty(STDOUT_FILENO) != 1;
+    return settings->output == STATUS_OUTPUT_JSON;
+}
+
+/* Fetches the status and formats it as JSON or as a table. */
+static enum usher_exit ask(const struct settings *settings, const struct screen *screen, struct bounded_text *out,
+                           struct usher_error *err)
+{
+    struct control_verdict verdict = {.exit = USHER_EXIT_FAILED};
+    struct bounded_text text = {.max_bytes = CONTROL_ANSWER_BYTES};
+    enum usher_exit result;
+
+    err->exit = USHER_EXIT_FAILED;
+    if (!ask_sidecar(settings->plan_dir, &verdict, &text, err)) {
+        result = err->exit;
+    } else if (wants_json(settings) || verdict.exit != USHER_EXIT_DONE) {
+        result = verdict.exit;
+        (void)bounded_text_printf(out, "%s\n", bounded_text_c(&text));
+    } else {
+        result = make_table(bounded_text_c(&text), screen, out, err) ? USHER_EXIT_DONE : USHER_EXIT_FAILED;
+    }
+    bounded_text_done(&text);
+    return result;
+}
+
+/* Redraws from the top left, clearing the rest of each line and all below. Stops at the terminal's height, so nothing
+ * enters the scrollback. Changes no terminal mode, so the terminal stays usable if the pod terminates. */
+static void paint(const char *text, const struct screen *screen, bool is_first)
+{
+    struct bounded_text frame = {.max_bytes = 2 * TABLE_BYTES};
+    size_t row = 1;
+
+    (void)bounded_text_add_c(&frame, is_first ? "\033[H\033[2J" : "\033[H");
+    for (const char *end; (end = strchr(text, '\n')) != NULL && (screen->rows == 0 || row < screen->rows);
+         text = end + 1, row++) {
+        (void)bounded_text_add(&frame, text, (size_t)(end - text));
+        (void)bounded_text_add_c(&frame, "\033[K\n");
+    }
+    (void)bounded_text_add_c(&frame, "\033[J");
+    fputs(bounded_text_c(&frame), stdout);
+    fflush(stdout);
+    bounded_text_done(&frame);
+}
+
+/* Waits for one interval. Returns true for a signal; they are blocked, so that none interrupts a redraw. */
+static bool wait_for_signal(const sigset_t *signals)
+{
+    const struct timespec pause = {.tv_sec = WATCH_EVERY_MS / 1000};
+    return sigtimedwait(signals, NULL, &pause) > 0;
+}
+
+static enum usher_exit watch(const struct settings *settings, struct usher_error *err)
+{
+    bool paints = !wants_json(settings) && isatty(STDOUT_FILENO) == 1, is_first = true;
+    struct bounded_text now = {.max_bytes = TABLE_BYTES}, before = {.max_bytes = TABLE_BYTES};
+    enum usher_exit result;
+    sigset_t signals;
+
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGHUP);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+    do {
+        struct screen screen;
+        read_screen(&screen);
+        bounded_text_reset(&now);
+        result = ask(settings, &screen, &now, err);
+        if (result != USHER_EXIT_DONE && is_first)
+            break;
+        if (result != USHER_EXIT_DONE) { /* the sidecar may be restarting */
+            bounded_text_reset(&now);
+            terminal_text_wrap(&screen.terminal, err->text, 0, &now);
+        }
+        if (strcmp(bounded_text_c(&now), bounded_text_c(&before)) != 0) {
+            if (paints)
+                paint(bounded_text_c(&now), &screen, is_first);
+            else
+                fputs(bounded_text_c(&now), stdout);
+            bounded_text_reset(&before);
+            (void)bounded_text_add_c(&before, bounded_text_c(&now));
+        }
+        is_first = false;
+    } while (fflush(stdout) == 0 && !wait_for_signal(&signals)); /* the reader may have exited */
+    if (paints && !is_first)
+        fputs("\n", stdout);
+    bounded_text_done(&now);
+    bounded_text_done(&before);
+    return is_first ? result : USHER_EXIT_DONE;
+}
+
+static enum usher_exit show_once(const struct settings *settings, struct usher_error *err)
+{
+    struct bounded_text text = {.max_bytes = CONTROL_ANSWER_BYTES + 1};
+    struct screen screen;
+    enum usher_exit result;
+
+    read_screen(&screen);
+    result = ask(settings, &screen, &text, err);
+    fputs(bounded_text_c(&text), stdout);
+    bounded_text_done(&text);
+    return result;
+}
+
+static enum usher_exit run(const struct settings *settings, const char *name)
+{
+    struct usher_error err = {0};
+    enum usher_exit result = settings->watches ? watch(settings, &err) : show_once(settings, &err);
+
+    return err.text[0] != '\0' ? command_end(name, result, &err) : result;
+}
+
+enum usher_exit command_status(const struct command *command, int argc, char *argv[])
+{
+    return command_run(command, argc, argv, run);
+}

@@ -1,0 +1,52 @@
+/* Types and checks shared by the admin commands, such as `etcd-usher handover`. A command runs step by step, and
+ * decides each step from a fresh poll (docs/design.md, Admin commands). */
+#pragma once
+
+#include "usher/cluster/alarms.h"
+#include "usher/reasons/reason.h"
+#include "usher/member/tasks/rules/cluster_facts.h"
+
+enum admin_action {
+    ADMIN_UNKNOWN = 0, /* no action */
+    ADMIN_DONE,
+    ADMIN_WAIT,        /* poll again, until the deadline */
+    ADMIN_REFUSE,      /* waiting cannot help: an operator must decide */
+    ADMIN_MOVE_LEADER, /* transfer the leadership to `target` */
+    ADMIN_REMOVE,      /* remove `target` from the member list */
+    ADMIN_READ,        /* read the whole database of `target` */
+    ADMIN_SKIP,        /* skip `target`, and report that */
+    ADMIN_COMPACT,     /* discard the key history */
+    ADMIN_RECOUNT,     /* make every member update its database size in use */
+    ADMIN_DEFRAGMENT,  /* defragment `target` */
+    ADMIN_LOCK,        /* take the lock that one run holds while it pauses or removes a member */
+};
+
+struct admin_decision {
+    enum admin_action action;
+    enum reason reason;
+    struct member_id target;
+};
+
+/* Return a decision without a target, and one with a target. */
+struct admin_decision admin_decided(enum admin_action action, enum reason reason);
+struct admin_decision admin_decided_for(enum admin_action action, enum reason reason, struct member_id target);
+
+/* True if a member of the view's cluster reports an alarm of this type. */
+bool admin_has_alarm(const struct cluster_view *view, enum alarm_type type);
+
+/* Checks what every admin command needs: a quorum, a leader and write permission. ADMIN_UNKNOWN = no objection. */
+struct admin_decision admin_objection(const struct cluster_view *view);
+/* Returns a leadership transfer to `to` with `reason`, or a refusal that names the leader if its etcd is too old. */
+struct admin_decision admin_transfer_leader(const struct cluster_view *view, enum reason reason, struct member_id to);
+/* The same, to the best successor of the current leader. Waits if no voter is healthy and caught up. */
+struct admin_decision admin_replace_leader(const struct cluster_facts *facts, enum reason reason);
+/* Decides the next step of `etcd-usher transfer-leader`. `to` is the new leader. If it is 0, the leadership moves from
+ * `facts->ours` to any voter that is healthy and caught up. */
+struct admin_decision transfer_leader_decide(const struct cluster_facts *facts, struct member_id to);
+
+/* Resolves a command-line argument to a member. It may be a hex ID, a name, a client or peer URL, or the host of such a
+ * URL: both sites of a migration may have an "etcd-0", but only one has "etcd-0.west.example". An ID or a URL takes
+ * precedence over a name. Returns the number of matches, and writes *out_id if there is exactly one. */
+size_t admin_find_member(const struct member_list *list, const char *argument, struct member_id *out_id);
+/* True if `argument` is the member's name, one of its URLs, or the host of one. */
+bool admin_member_matches(const struct member *member, const char *argument);

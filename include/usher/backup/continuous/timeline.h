@@ -1,0 +1,63 @@
+/* Reads a cluster's history from a backup: its snapshots, and the segments of its continuous backup. The store's
+ * location may also be a single snapshot. Its history then ends with that snapshot, unless a target lies beyond it and
+ * the segments of its cluster are beside it. After a failure, store_result() has the reason. */
+#pragma once
+
+#include "usher/backup/rules/timeline_plan.h"
+#include "usher/volume/change.h"
+#include "usher/backup/store/store.h"
+#include "usher/util/utc_time.h"
+
+/* The names of this many segments take 20 MB. At one segment in 10 s, they cover 60 days. */
+enum { TIMELINE_SEGMENTS_MAX = 512 * 1024 };
+
+struct timeline_request {
+    struct store *store;
+    const struct store_limits *limits;
+    struct history_target target;
+    struct cluster_id cluster; /* chooses between clusters that both have the target; 0 = unknown */
+    uint64_t confirmed;        /* the revision that a user was shown: later changes are left out; 0 = none */
+    bool has_no_target_flags;  /* the caller is --restore-from, so messages must not advise --to-revision for it */
+};
+
+struct timeline_result {
+    uint64_t revision;           /* that the target stands for */
+    int64_t time_ms;             /* when that revision was received; 0 = unknown */
+    struct cluster_id cluster;   /* 0 = unknown */
+    char base[STORE_TEXT_BYTES]; /* the location of the snapshot that was read */
+    uint64_t base_revision;      /* above `revision` if the snapshot was rewound */
+    uint64_t newest;             /* the highest revision of that cluster that the backup is known to have */
+    uint64_t continues_to; /* a snapshot was named without a target: what the segments beside it reach; 0 = no more */
+    size_t segment_count;  /* of the segments that were read */
+    uint64_t unknown_ttls; /* the number of leases that got FOLD_UNKNOWN_TTL_S */
+    bool has_segments;     /* the backup has segments of that cluster, read or not */
+    bool is_folded;        /* false: the file is the base, unchanged, with its history */
+    char ends_before_target[MESSAGE_BYTES / 4]; /* the warning that the backup ends before the time; "" = it does not */
+    struct store_result stored;                 /* of the base */
+    char skipped[MESSAGE_BYTES / 4]; /* why a segment was unusable, and other files were read instead; "" = none was */
+};
+
+/* Writes a verified standard snapshot whose newest revision is the target, or leaves `path` unchanged. Fails if the
+ * backup does not reach the target; err then names the ranges that it does reach. Never passes over a gap. With `path`
+ * NULL it only verifies the files, and takes the snapshot's revision from its name. */
+USHER_MUST_CHECK bool timeline_fetch(const struct timeline_request *request, const char *path,
+                                     struct timeline_result *out, struct usher_error *err);
+
+/* Like timeline_fetch(), for the verified snapshot at `path`, which it replaces. `label` names it in messages. */
+USHER_MUST_CHECK bool timeline_rewind(const char *path, const char *label, uint64_t revision,
+                                      const struct store_limits *limits, struct timeline_result *out,
+                                      struct usher_error *err);
+
+/* Delivers the changes from the revision `first` (0 = the oldest that the backup has without a gap) to the target, each
+ * once. Sets *out_first to the first revision that it covered. Temporary files are created in `directory`. */
+USHER_MUST_CHECK bool timeline_replay(const struct timeline_request *request, uint64_t first, const char *directory,
+                                      const struct change_sink *sink, uint64_t *out_first, struct usher_error *err);
+
+/* Lists the snapshots and segments in the store's folder. Without segments, or for a single snapshot, the result is
+ * empty. Release it with timeline_free(), even after a failure. */
+USHER_MUST_CHECK bool timeline_list(struct store *store, const struct store_limits *limits, struct timeline *out,
+                                    struct usher_error *err);
+void timeline_free(struct timeline *timeline);
+
+/* Formats Unix time as "2026-12-31T23:59:59Z", with milliseconds unless they are 0. Returns `out`. */
+const char *timeline_time_text(int64_t time_ms, char out[UTC_TIME_BYTES]);

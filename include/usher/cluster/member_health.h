@@ -1,0 +1,57 @@
+/* The one definition of a healthy member (docs/design.md, Health). Decisions, admin commands, preflight, the status and
+ * the metrics all take their verdict from member_health_judge(). member/survey.h collects the signs. */
+#pragma once
+
+#include "usher/cluster/cluster_view.h"
+#include "usher/cluster/peer_metrics.h"
+
+/* The result of the latest request to a member's etcd. A response counts only if it has that member's ID. */
+enum member_response {
+    RESPONSE_UNKNOWN = 0, /* not asked, or the result says nothing about this member, as with a rejected certificate */
+    RESPONSE_NONE,        /* no connection, or no response in time */
+    RESPONSE_NO_QUORUM,   /* it reports no leader, or a linearizable read has failed */
+    RESPONSE_HAS_LEADER,  /* it reports a leader. So does an etcd whose disk has stalled */
+    RESPONSE_SERVES,      /* it has served a linearizable read, or rejected one as a learner */
+};
+
+/* What was observed of one member. Zeroed = nothing. */
+struct member_signs {
+    enum member_response response;
+    bool is_behind;   /* it has not committed what another member had committed before it was asked */
+    bool is_stalled;  /* its agent reports a stalled disk */
+    bool has_traffic; /* the leader keeps receiving from it; if the leader is unknown, our etcd is connected to it */
+};
+
+enum member_health {
+    MEMBER_HEALTH_UNKNOWN = 0, /* counts as unhealthy in every decision, but is not reported as such */
+    MEMBER_HEALTHY,
+    MEMBER_SILENT,
+    MEMBER_WITHOUT_QUORUM,
+    MEMBER_BEHIND,
+    MEMBER_STALLED,
+};
+
+enum member_health member_health_judge(const struct member_signs *signs);
+
+/* Returns true if traffic at the leader would make the member healthy, so that it is worth measuring. */
+bool member_health_depends_on_traffic(const struct member_signs *signs);
+
+/* Classifies a poll's result for one endpoint. The caller has checked that no other member responded there. */
+enum member_response member_response_of(const struct endpoint_view *endpoint);
+
+/* Returns what the poll alone shows of a member of the view's cluster; nothing without a linearizable member list. */
+struct member_signs member_signs_in_view(const struct cluster_view *view, struct member_id id);
+
+/* True if one of the member's client URLs has refused the poll's connection, as after SIGTERM. */
+bool member_port_is_closed(const struct cluster_view *view, const struct member *member);
+
+/* Repeated reads of the leader's metrics about one member. Begin with a zeroed one that is open. */
+struct traffic_sample {
+    bool is_open; /* another read may change the result */
+    bool has_bytes;
+    uint64_t received_bytes;
+    unsigned increases;
+};
+
+/* Adds a read, and returns the sign `has_traffic` so far. */
+bool traffic_sample_add(struct traffic_sample *sample, const struct peer_metrics *reading);

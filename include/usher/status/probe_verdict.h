@@ -1,0 +1,20 @@
+/* Probe results, computed from the last published status at the time of the request. */
+#pragma once
+
+#include "usher/member/tasks/rules/health_verdict.h"
+#include "usher/util/bounded_text.h"
+
+enum probe { PROBE_UNKNOWN = 0, PROBE_LIVE, PROBE_READY, PROBE_STARTUP, PROBE_ETCD_LIVE, PROBES };
+
+/* Evaluates a probe. Returns a bit mask in which bit n is set if check n failed, so 0 means success, and results are
+ * cheap to compare. Each check is evaluated by health_judge(), with all other facts set to healthy. */
+uint32_t probe_judge(const struct health_facts *health, enum probe probe, int64_t now_ms);
+
+/* Gets the name and failure message of check number `part`, which are constants. False past the last. */
+bool probe_part(const struct health_facts *health, enum probe probe, unsigned part, const char **out_name,
+                const char **out_why_failed);
+
+/* Formats the result as Kubernetes does: "ok\n" on success unless verbose. Otherwise one line per check, "[+]name ok"
+ * or "[-]name failed: why", followed by "readyz check passed" or "readyz check failed". */
+void probe_text(const struct health_facts *health, enum probe probe, uint32_t failed_parts, bool is_verbose,
+                struct bounded_text *out_text);

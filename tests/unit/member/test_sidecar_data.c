@@ -1,0 +1,163 @@
+/* An etcd that should be running but is not: when the sidecar checks its data, and what it reports. The resulting
+ * decision is tested in test_damage_decision.c. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "fake_world.h"
+#include "scratch.h"
+#include "usher/cluster/plan_state.h"
+#include "usher/launcher/trial_protocol.h"
+#include "usher/util/text_file.h"
+
+static struct fake_world fake;
+static struct sidecar sidecar;
+static enum data_health health;
+static unsigned reads;
+
+static enum data_health read_data(const char *data_dir, const char *wal_dir, struct deadline deadline,
+                                  struct usher_error *err)
+{
+    (void)wal_dir;
+    (void)deadline;
+    assert_string_equal(data_dir, fake.settings.data_dir);
+    reads++;
+    usher_error_set(err, "page 7");
+    return health;
+}
+
+/* No member of the WAL's cluster responds, so this data must not be discarded. */
+static int set_up(void **state)
+{
+    if (scratch_make(state) != 0)
+        return -1;
+    fake_world_init(&fake, *state, 3);
+    fake_world_sidecar(&fake, &sidecar);
+    scratch_lay_member(fake.settings.data_dir);
+    fake.world.host.check_data = read_data;
+    sidecar.usher.facts.wal.state = WAL_IDS;
+    sidecar.iteration.plan = PLAN_START;
+    sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
+    health = DATA_DAMAGED;
+    reads = 0;
+    return 0;
+}
+
+static void run_seconds(int seconds)
+{
+    for (int i = 0; i < seconds; i++, fake.jumped_ms += 1000)
+        fake_world_take(&sidecar, &task_data);
+}
+
+static void corruption_is_reported_once(void **state)
+{
+    (void)state;
+    run_seconds(20); /* etcd may be replaying a long WAL */
+    assert_int_equal(reads, 0);
+    run_seconds(60);
+    assert_int_equal(reads, 1);
+    assert_int_equal(fake.events, 1);
+    assert_string_equal(fake.last_event, "EtcdDoesNotComeUp");
+    assert_non_null(strstr(fake.last_event_text, ". Seen: page 7. Next: "));
+    assert_int_equal(sidecar.last.reason, REASON_DATA_DAMAGED_WAIT);
+}
+
+static void each_outage_is_checked_separately(void **state)
+{
+    (void)state;
+    run_seconds(30);
+    sidecar.iteration.own.answered = true;
+    run_seconds(1);
+    sidecar.iteration.own.answered = false;
+    run_seconds(20);
+    assert_int_equal(reads, 1);
+    run_seconds(10);
+    assert_true(reads == 2 && fake.events == 2);
+}
+
+static void intact_data_and_a_terminating_pod_cause_no_event(void **state)
+{
+    (void)state;
+    health = DATA_INTACT;
+    run_seconds(60);
+    assert_int_equal(reads, 1);
+    sidecar.iteration.is_stopping = true;
+    run_seconds(60);
+    assert_true(reads == 1 && fake.events == 0);
+}
+
+static void write_plan_file(const char *name, const char *text)
+{
+    char path[PATH_BYTES + 32];
+
+    snprintf(path, sizeof path, "%s/%s", fake.settings.plan_dir, name);
+    assert_true(text_file_write(path, text, strlen(text), 0644, false, NULL));
+}
+
+/* etcd's log may have been deleted with its container. The event quotes its last log line, and is repeated when that
+ * line changes. */
+static void the_last_log_line_is_reported(void **state)
+{
+    (void)state;
+    health = DATA_INTACT;
+    write_plan_file(ETCD_END_FILE,
+                    "{\"level\":\"fatal\",\"msg\":\"failed to create WAL\",\"error\":\"no space left on device\"}");
+    run_seconds(60);
+    assert_true(fake.events == 1 && sidecar.last.reason == REASON_ETCD_ENDS);
+    assert_non_null(strstr(fake.last_event_text, ": failed to create WAL: no space left on device. Next: "));
+    write_plan_file(ETCD_END_FILE, "2026-01-01 00:00:00.000000 C | etcdmain: open /x");
+    run_seconds(20);
+    assert_true(fake.events == 2 && strstr(fake.last_event_text, ": etcdmain: open /x. Next: ") != NULL);
+    write_plan_file(ETCD_STARTS_FILE, "");
+    sidecar.iteration.own.answered = true;
+    run_seconds(1);
+    sidecar.iteration.own.answered = false;
+    run_seconds(60);
+    assert_int_equal(fake.events, 2); /* etcd has served since it logged that line */
+}
+
+static void a_warning_is_not_reported_as_the_cause_of_an_exit(void **state)
+{
+    static const struct {
+        const char *status, *text;
+        bool is_quoted;
+    } rows[] = {
+        {"", "possibly unrelated", true}, /* the launcher was not etcd's parent, or is older */
+        {"code 1", "exit code 1", true},
+        {"signal 9", "signal 9", false},
+        {"out-of-memory", "kernel: out of memory", false},
+        {"with-launcher", "together with its launcher", false},
+    };
+
+    (void)state;
+    health = DATA_INTACT;
+    write_plan_file(ETCD_END_FILE, "{\"level\":\"warn\",\"msg\":\"harmless\",\"error\":\"EOF\"}");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        write_plan_file(ETCD_EXIT_FILE, rows[i].status);
+        run_seconds(30);
+        if (strstr(fake.last_event_text, rows[i].text) == NULL ||
+            (strstr(fake.last_event_text, "harmless") != NULL) != rows[i].is_quoted)
+            fail_msg("%s: %s", rows[i].status, fake.last_event_text);
+    }
+    sidecar.iteration.own.answered = true;
+    run_seconds(1);
+    assert_false(scratch_exists(scratch_path("%s/" ETCD_EXIT_FILE, fake.settings.plan_dir)));
+}
+
+int main(void)
+{
+#define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
+    static const struct CMUnitTest tests[] = {
+        TEST(corruption_is_reported_once),
+        TEST(each_outage_is_checked_separately),
+        TEST(intact_data_and_a_terminating_pod_cause_no_event),
+        TEST(the_last_log_line_is_reported),
+        TEST(a_warning_is_not_reported_as_the_cause_of_an_exit),
+    };
+    return cmocka_run_group_tests_name("sidecar_data", tests, NULL, NULL);
+}

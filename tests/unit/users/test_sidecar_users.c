@@ -1,0 +1,409 @@
+/* The task that applies --users-file (docs/design.md, Application users), against a model of etcd's users and roles. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "stubs/auth_store.h"
+#include "fake_world.h"
+#include "scratch.h"
+
+#define OUR_ROLE "etcd-usher/ours/app"
+#define OTHER_ROLE "etcd-usher/other/app"
+#define APP "'app': {'password': 'secret', 'readWrite': ['/app/'], 'read': ['/shared/']}"
+
+enum { STEPS_MAX = 20, RETRY_MS = 5000, RECHECK_MS = 60 * 1000 };
+
+static struct fake_world fake;
+static struct sidecar sidecar;
+static struct auth_store etcd;
+
+static struct {
+    unsigned at_request; /* the one that gets no response, counted from 1; 0 = none */
+    bool is_applied;     /* etcd handles that request */
+    bool is_permanent;   /* no request gets a response */
+    bool has_happened;
+} timeout;
+static const char *guarded_key; /* the user `app` must be able to write it after every request; NULL = none */
+
+static void raw_request(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
+                        struct plain_response *out)
+{
+    bool times_out = timeout.is_permanent || (!timeout.has_happened && etcd.requests + 1 == timeout.at_request);
+
+    (void)self, (void)deadline;
+    assert_string_equal(address, fake.settings.local_endpoint);
+    if (!times_out || timeout.is_applied)
+        auth_store_request(&etcd, path, body, out);
+    if (times_out) {
+        timeout.has_happened = true;
+        bounded_text_done(&out->text);
+        auth_store_time_out(out);
+    }
+    if (guarded_key != NULL && auth_store_access(&etcd, "app", guarded_key) != KEY_ACCESS_READ_WRITE)
+        fail_msg("after %s, the user cannot write %s", path, guarded_key);
+}
+
+/* Replaces the file as the kubelet does, so that it has another inode. Apostrophes stand for quotation marks. */
+static void write_file(const char *text)
+{
+    const char *temporary = scratch_path("%s.new", fake.settings.users_file);
+    char json[1024];
+
+    snprintf(json, sizeof json, "%s", text);
+    for (char *at = strchr(json, '\''); at != NULL; at = strchr(at, '\''))
+        *at = '"';
+    scratch_write(temporary, json, strlen(json));
+    assert_int_equal(rename(temporary, fake.settings.users_file), 0);
+}
+
+static void list_users(const char *entries)
+{
+    char text[1024];
+
+    snprintf(text, sizeof text, "{'owner': 'ours', 'users': {%s}}", entries);
+    write_file(text);
+}
+
+/* A new sidecar of the leader of three voters, and an etcd without users. */
+static void begin(const char *folder)
+{
+    fake_world_init(&fake, folder, 3);
+    fake.world.maintenance.raw_request = raw_request;
+    snprintf(fake.settings.users_file, PATH_BYTES, "%s/users.json", folder);
+    fake_world_sidecar(&fake, &sidecar);
+    auth_store_done(&etcd);
+    auth_store_init(&etcd);
+    memset(&timeout, 0, sizeof timeout);
+    guarded_key = NULL;
+}
+
+static int set_up(void **state)
+{
+    if (scratch_make(state) != 0)
+        return -1;
+    begin(*state);
+    return 0;
+}
+
+/* Runs iterations until the task asks for no further one. Returns the number of requests that etcd handled. */
+static unsigned run_pass(void)
+{
+    unsigned before = etcd.requests;
+
+    for (int step = 0; step == 0 || sidecar.again_in_ms != 0; step++) {
+        assert_true(step < STEPS_MAX);
+        sidecar.again_in_ms = 0;
+        fake_world_take(&sidecar, &task_users);
+    }
+    return etcd.requests - before;
+}
+
+static unsigned run_pass_after(int64_t ms)
+{
+    fake.jumped_ms += ms;
+    return run_pass();
+}
+
+/* The reason whose sentence starts the task's warning; REASON_UNKNOWN = there is no warning. */
+static enum reason warning(void)
+{
+    static const enum reason reasons[] = {REASON_USER_NOT_OURS, REASON_USER_PASSWORD_DIFFERS, REASON_USERS_NOT_APPLIED};
+    const char *text = sidecar.report.users_warning->text;
+
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++)
+        if (strstr(text, reason_sentence(reasons[i])) == text)
+            return reasons[i];
+    assert_string_equal(text, "");
+    return REASON_UNKNOWN;
+}
+
+static void assert_app_is_applied(void)
+{
+    assert_string_equal(auth_store_password(&etcd, "app"), "secret");
+    assert_true(auth_store_has_role(&etcd, "app", OUR_ROLE));
+    assert_int_equal(auth_store_access(&etcd, "app", "/app/key"), KEY_ACCESS_READ_WRITE);
+    assert_int_equal(auth_store_access(&etcd, "app", "/shared/key"), KEY_ACCESS_READ);
+    assert_int_equal(auth_store_access(&etcd, "app", "/app"), KEY_ACCESS_NONE);
+    assert_int_equal(auth_store_access(&etcd, "app", "/app0"), KEY_ACCESS_NONE);
+    assert_int_equal(warning(), REASON_UNKNOWN);
+}
+
+/* --- What a pass does --- */
+static void a_listed_user_is_created(void **state)
+{
+    (void)state;
+    list_users(APP);
+    run_pass();
+    assert_app_is_applied();
+    assert_int_equal(fake.events, 1);
+    assert_string_equal(fake.last_event, "UserApplied");
+    assert_null(strstr(fake.last_event_text, "secret"));
+}
+
+static void an_existing_user_is_changed_only_if_it_is_ours(void **state)
+{
+    static const struct {
+        const char *what, *password, *role;
+        const char *password_after; /* "" = the user is deleted */
+        enum reason warning;
+        bool is_listed, gets_our_role;
+    } rows[] = {
+        {"ours, with an old password", "old", OUR_ROLE, "secret", REASON_UNKNOWN, true, true},
+        {"an interrupted creation", "secret", NULL, "secret", REASON_UNKNOWN, true, true},
+        {"another owner's, with our password", "secret", OTHER_ROLE, "secret", REASON_UNKNOWN, true, true},
+        {"another owner's, with its password", "old", OTHER_ROLE, "old", REASON_USER_PASSWORD_DIFFERS, true, false},
+        {"no role, and another password", "old", NULL, "old", REASON_USER_NOT_OURS, true, false},
+        {"an administrator's role", "secret", "manual", "secret", REASON_USER_NOT_OURS, true, false},
+        {"the role root", "secret", "root", "secret", REASON_USER_NOT_OURS, true, false},
+        {"unlisted, and ours", "old", OUR_ROLE, "", REASON_UNKNOWN, false, false},
+        {"unlisted, and another owner's", "old", OTHER_ROLE, "old", REASON_UNKNOWN, false, false},
+        {"unlisted, with an administrator's role", "old", "manual", "old", REASON_UNKNOWN, false, false},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        bool is_untouched = !rows[i].gets_our_role && rows[i].password_after[0] != '\0';
+
+        begin(*state);
+        auth_store_add_user(&etcd, "app", rows[i].password, rows[i].role);
+        list_users(rows[i].is_listed ? APP : "");
+        run_pass();
+        if (strcmp(auth_store_password(&etcd, "app"), rows[i].password_after) != 0 || warning() != rows[i].warning ||
+            auth_store_has_role(&etcd, "app", OUR_ROLE) != rows[i].gets_our_role ||
+            (etcd.revision == 0) != is_untouched)
+            fail_msg("%s", rows[i].what);
+    }
+}
+
+static void an_unlisted_user_with_the_role_root_loses_only_our_role(void **state)
+{
+    (void)state;
+    auth_store_add_user(&etcd, "app", "secret", "root");
+    json_array_append_new(json_object_get(json_object_get(etcd.users, "app"), "roles"), json_string(OUR_ROLE));
+    json_object_set_new(etcd.roles, OUR_ROLE, json_array());
+    list_users("");
+    run_pass();
+    assert_true(auth_store_has_role(&etcd, "app", "root"));
+    assert_null(json_object_get(etcd.roles, OUR_ROLE));
+}
+
+static void a_key_in_both_lists_stays_accessible_while_permissions_change(void **state)
+{
+    (void)state;
+    list_users("'app': {'password': 'secret', 'readWrite': ['/', '/shared/']}");
+    run_pass();
+    guarded_key = "/app/key";
+    list_users(APP);
+    run_pass();
+    assert_app_is_applied();
+}
+
+static void another_owners_user_is_taken_over_once_all_voters_are_ours(void **state)
+{
+    (void)state;
+    write_file("{'owner': 'other', 'users': {" APP "}}");
+    run_pass();
+    guarded_key = "/app/key";
+    sidecar.usher.record.slot_count--;
+    list_users(APP);
+    run_pass();
+    assert_false(auth_store_has_role(&etcd, "app", OUR_ROLE));
+    assert_int_equal(run_pass_after(RECHECK_MS), 0);
+
+    sidecar.usher.record.slot_count++;
+    run_pass();
+    assert_app_is_applied();
+    assert_null(json_object_get(etcd.roles, OTHER_ROLE));
+}
+
+static void a_password_is_corrected_once_authentication_is_enabled(void **state)
+{
+    (void)state;
+    etcd.is_enabled = false;
+    auth_store_add_user(&etcd, "app", "old", OUR_ROLE);
+    list_users(APP);
+    run_pass();
+    assert_string_equal(auth_store_password(&etcd, "app"), "old");
+    assert_int_equal(warning(), REASON_UNKNOWN);
+
+    etcd.is_enabled = true;
+    sidecar.report.status.auth_is_enabled = TRI_YES;
+    run_pass();
+    assert_app_is_applied();
+}
+
+/* --- When a pass runs --- */
+/* Each change would invalidate all JWT tokens. */
+static void only_a_new_file_or_term_starts_a_pass_and_that_changes_nothing(void **state)
+{
+    unsigned revision;
+
+    (void)state;
+    list_users(APP);
+    run_pass();
+    revision = etcd.revision;
+    assert_int_equal(run_pass_after(RECHECK_MS), 0);
+    sidecar.iteration.own.raft_term++;
+    assert_int_not_equal(run_pass(), 0);
+    list_users(APP);
+    assert_int_not_equal(run_pass(), 0);
+    assert_int_equal(etcd.revision, revision);
+    assert_int_equal(fake.events, 1);
+}
+
+static void only_a_responsible_agent_sends_requests(void **state)
+{
+    static const struct {
+        const char *what;
+        uint64_t leader;
+        enum membership membership;
+        bool has_quorum, is_responsible;
+    } rows[] = {
+        {"the leader", 1, MEMBERSHIP_VOTER, true, true},
+        {"a follower of one of our members", 2, MEMBERSHIP_VOTER, true, false},
+        {"a follower of another site's member", 9, MEMBERSHIP_VOTER, true, true},
+        {"a learner", 9, MEMBERSHIP_LEARNER, true, false},
+        {"the leader is unknown", 0, MEMBERSHIP_VOTER, true, false},
+        {"no quorum", 1, MEMBERSHIP_VOTER, false, false},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        begin(*state);
+        list_users(APP);
+        sidecar.iteration.own.leader.value = rows[i].leader;
+        sidecar.iteration.own.has_quorum = rows[i].has_quorum;
+        sidecar.iteration.membership = rows[i].membership;
+        if ((run_pass() > 0) != rows[i].is_responsible)
+            fail_msg("%s", rows[i].what);
+    }
+}
+
+static void a_refusal_is_reported_once_and_checked_every_minute(void **state)
+{
+    (void)state;
+    auth_store_add_user(&etcd, "app", "secret", "manual");
+    list_users(APP);
+    run_pass();
+    assert_string_equal(fake.last_event, "UserNotApplied");
+    assert_int_equal(run_pass_after(RECHECK_MS - 1), 0);
+    assert_int_not_equal(run_pass_after(1), 0);
+    assert_int_equal(fake.events, 1);
+
+    json_object_del(etcd.users, "app");
+    run_pass_after(RECHECK_MS);
+    assert_app_is_applied();
+}
+
+/* --- Failures --- */
+/* Returns false if the pass ended before the request. */
+static bool recovers_from_timeout(const char *folder, unsigned at_request, bool is_applied)
+{
+    begin(folder);
+    auth_store_add_user(&etcd, "former", "old", "etcd-usher/ours/former");
+    timeout.at_request = at_request;
+    timeout.is_applied = is_applied;
+    list_users(APP);
+    run_pass();
+    assert_int_equal(warning(), REASON_UNKNOWN);
+    run_pass_after(RETRY_MS);
+    assert_app_is_applied();
+    assert_int_equal(json_object_size(etcd.users), 1);
+    assert_int_equal(json_object_size(etcd.roles), 1);
+    return timeout.has_happened;
+}
+
+static void the_next_pass_repairs_a_timeout_at_any_request(void **state)
+{
+    unsigned request = 1;
+
+    while (recovers_from_timeout(*state, request, false) && recovers_from_timeout(*state, request, true))
+        request++;
+    assert_true(request > 10);
+}
+
+static void the_second_failure_warns_and_slows_the_retries(void **state)
+{
+    (void)state;
+    timeout.is_permanent = true;
+    list_users(APP);
+    run_pass();
+    assert_int_equal(fake.events, 0);
+    run_pass_after(RETRY_MS);
+    assert_int_equal(warning(), REASON_USERS_NOT_APPLIED);
+    assert_non_null(strstr(fake.last_event_text, "Timeout was reached"));
+
+    timeout.is_permanent = false;
+    assert_int_equal(run_pass_after(RECHECK_MS - 1), 0);
+    run_pass_after(1);
+    assert_app_is_applied();
+}
+
+static void a_missing_or_invalid_file_deletes_no_user(void **state)
+{
+    static const char *const files[] = {
+        "",
+        "{'owner': 'ours'}",
+        "{'users': {}}",
+        "{'owner': 'ours', 'users': []}",
+        "{'owner': 'ours', 'users': {}, 'users': {}}",
+        "{'owner': 'ours', 'users': {'app': {'password': 'secret",
+    };
+
+    (void)state;
+    auth_store_add_user(&etcd, "app", "secret", OUR_ROLE);
+    assert_int_equal(run_pass(), 0);
+    assert_int_equal(warning(), REASON_UNKNOWN);
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        write_file(files[i]);
+        assert_int_equal(run_pass() + run_pass_after(RETRY_MS), 0);
+        assert_int_equal(warning(), REASON_USERS_NOT_APPLIED);
+        assert_null(strstr(sidecar.report.users_warning->text, "secret"));
+    }
+}
+
+static void an_invalid_entry_does_not_block_the_next_user(void **state)
+{
+    static const char *const lists[] = {
+        "'bad/name': {'password': 'p'}, " APP,
+        "'bad': {'read': ['/']}, " APP,
+        "'bad': {'password': ''}, " APP,
+        "'bad': {'password': 'p', 'read': ['']}, " APP,
+        "'bad': {'password': 'p', 'readWrite': [1]}, " APP,
+    };
+
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        begin(*state);
+        list_users(lists[i]);
+        run_pass();
+        run_pass_after(RETRY_MS);
+        assert_int_equal(warning(), REASON_USERS_NOT_APPLIED);
+        assert_non_null(strstr(fake.last_event_text, "the user bad"));
+        assert_int_equal(json_object_size(etcd.users), 1);
+        assert_int_equal(auth_store_access(&etcd, "app", "/app/key"), KEY_ACCESS_READ_WRITE);
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
+    static const struct CMUnitTest tests[] = {
+        TEST(a_listed_user_is_created),
+        TEST(an_existing_user_is_changed_only_if_it_is_ours),
+        TEST(an_unlisted_user_with_the_role_root_loses_only_our_role),
+        TEST(a_key_in_both_lists_stays_accessible_while_permissions_change),
+        TEST(another_owners_user_is_taken_over_once_all_voters_are_ours),
+        TEST(a_password_is_corrected_once_authentication_is_enabled),
+        TEST(only_a_new_file_or_term_starts_a_pass_and_that_changes_nothing),
+        TEST(only_a_responsible_agent_sends_requests),
+        TEST(a_refusal_is_reported_once_and_checked_every_minute),
+        TEST(the_next_pass_repairs_a_timeout_at_any_request),
+        TEST(the_second_failure_warns_and_slows_the_retries),
+        TEST(a_missing_or_invalid_file_deletes_no_user),
+        TEST(an_invalid_entry_does_not_block_the_next_user),
+    };
+    return cmocka_run_group_tests_name("sidecar_users", tests, NULL, NULL);
+}
