@@ -1,8 +1,8 @@
 /* Every command: its names, its function and its --help. settings_help.c has the flags' texts. */
 #include <string.h>
 
-#include "usher/cli/commands.h"
 #include "usher/admin/admin.h"
+#include "usher/cli/commands.h"
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
                   backup[] = "backup and recovery commands",

@@ -5,8 +5,8 @@
 
 #include "usher/cluster/record_owner.h"
 #include "usher/member/join/apply.h"
-#include "usher/member/messages/message.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/messages/message.h"
 #include "usher/util/bounded_text.h"
 
 enum { TRANSFER_MS = 10 * 1000, RETRY_MS = 500 };

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "usher/backup/store/store.h"
 #include "usher/cli/commands.h"
 #include "usher/migrate/migrate.h"
-#include "usher/backup/store/store.h"
 #include "usher/world/real_world.h"
 
 struct parts {

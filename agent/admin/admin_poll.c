@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/member/join/observe.h"
 #include "usher/admin/admin.h"
+#include "usher/member/join/observe.h"
 #include "usher/util/log.h"
 
 enum { FIRST_POLL_MS = 5000, MEMBERS_POLL_MS = 2000, STATUS_MS = 2000 };

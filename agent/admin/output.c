@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/member/tasks/rules/peer_connectivity.h"
-#include "usher/member/messages/message.h"
-#include "usher/member/join/observe.h"
 #include "usher/admin/admin.h"
+#include "usher/member/join/observe.h"
+#include "usher/member/messages/message.h"
+#include "usher/member/tasks/rules/peer_connectivity.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/json_fields.h"
 

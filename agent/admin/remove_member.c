@@ -1,8 +1,8 @@
 /* `etcd-usher remove-member MEMBER...` and `--other-side`: removes members without a running agent, one at a time. */
 
 #include "admin/rules/remove_member_decision.h"
-#include "usher/member/join/observe.h"
 #include "usher/admin/admin.h"
+#include "usher/member/join/observe.h"
 #include "usher/util/bounded_text.h"
 
 enum { AGENTS_MS = 2000 };

@@ -1,5 +1,6 @@
 /* Continuous backup (--snapshot-changes): runs the shipper if it is this member's turn, and tracks how far the cluster
- * can be restored. A separate process watches and uploads (backup/continuous/shipper.c), so this task never waits for the store. */
+ * can be restored. A separate process watches and uploads (backup/continuous/shipper.c), so this task never waits for
+ * the store. */
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
@@ -7,8 +8,8 @@
 #include "usher/backup/rules/schedule_decision.h"
 #include "usher/backup/rules/shipping_decision.h"
 #include "usher/member/survey.h"
-#include "usher/record/shipping_json.h"
 #include "usher/member/tasks/task.h"
+#include "usher/record/shipping_json.h"
 
 enum {
     ASK_MS = 500,

@@ -8,8 +8,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "usher/volume/password.h"
 #include "usher/util/typed_text.h"
+#include "usher/volume/password.h"
 
 bool command_wants_help(int argc, char *const argv[])
 {

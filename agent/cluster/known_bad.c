@@ -1,7 +1,7 @@
 #include "usher/cluster/known_bad.h"
 
-#include "usher/etcd_releases.h"
 #include "usher/cluster/version.h"
+#include "usher/etcd_releases.h"
 
 /* These releases fix every bug below and satisfy etcd's guides for the next minor upgrade: one upgrade is enough. */
 #define USE_3_4 "use " ETCD_3_4 " or later"

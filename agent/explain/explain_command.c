@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "usher/cli/commands.h"
-#include "usher/migrate/rules/preflight_findings.h"
 #include "usher/member/join/facts_json.h"
 #include "usher/member/messages/message.h"
+#include "usher/migrate/rules/preflight_findings.h"
 #include "usher/util/typed_text.h"
 
 enum { FACTS_FILE_BYTES = 4 * 1024 * 1024 };

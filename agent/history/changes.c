@@ -7,9 +7,9 @@
 
 #include "changes_list.h"
 #include "history_source.h"
-#include "usher/backup/rules/snapshot_decision.h"
-#include "usher/backup/fold/snapshot_history.h"
 #include "usher/backup/continuous/timeline.h"
+#include "usher/backup/fold/snapshot_history.h"
+#include "usher/backup/rules/snapshot_decision.h"
 #include "usher/util/atomic_file.h"
 #include "usher/util/key_text.h"
 

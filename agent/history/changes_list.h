@@ -2,8 +2,8 @@
  * that the command's KEY or --prefix selects are counted. Memory is constant. */
 #pragma once
 
-#include "usher/volume/change.h"
 #include "usher/admin/admin.h"
+#include "usher/volume/change.h"
 
 enum { COMMON_PREFIX_BYTES = 200 };
 

@@ -1,9 +1,9 @@
 /* What `undelete` and `changes` need to read a backup: a directory for the temporary copy, and standard input. */
 #pragma once
 
-#include "usher/volume/scratch.h"
 #include "usher/admin/admin.h"
 #include "usher/backup/store/store.h"
+#include "usher/volume/scratch.h"
 
 /* The data directory if it is writable, else TMPDIR. In a pod, /tmp may count as memory. */
 const char *scratch_parent(const struct settings *settings);

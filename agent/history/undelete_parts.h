@@ -6,9 +6,9 @@
 #include <stdio.h>
 
 #include "history/rules/undelete_decision.h"
-#include "usher/volume/change.h"
 #include "usher/admin/admin.h"
 #include "usher/backup/continuous/timeline.h"
+#include "usher/volume/change.h"
 
 enum { UNDELETE_BATCH_KEYS = 128 /* etcd's default --max-txn-ops */, UNDELETE_LEASES = 1021 };
 enum { UNDELETE_BUFFER_BYTES = 16 * 1024 * 1024 };

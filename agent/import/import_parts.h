@@ -5,8 +5,8 @@
 
 #include <jansson.h>
 
-#include "import_memory.h"
 #include "import/rules/import_decision.h"
+#include "import_memory.h"
 #include "usher/admin/admin.h"
 
 /* The v3 prefix of the progress records, which exist until the import completes. The key itself is the claim key, and

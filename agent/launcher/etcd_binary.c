@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "launcher.h"
-#include "usher/etcd_releases.h"
 #include "usher/cluster/version.h"
+#include "usher/etcd_releases.h"
 #include "usher/launcher/trial_protocol.h"
 
 enum { QUERY_LIMIT_MS = 5000, OUTPUT_BYTES = 256, VERSION_TEXT_BYTES = 32 };

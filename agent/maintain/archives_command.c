@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "usher/cli/commands.h"
-#include "usher/volume/data_dir.h"
-#include "usher/volume/wal_header.h"
 #include "usher/server/control.h"
 #include "usher/util/json_fields.h"
+#include "usher/volume/data_dir.h"
+#include "usher/volume/wal_header.h"
 
 enum { STATUS_LIMIT_MS = 5000 };
 

@@ -2,8 +2,8 @@
  * changes (one was created or deleted), and at a long interval in case files in them were deleted by hand. */
 #include <sys/stat.h>
 
-#include "usher/volume/data_dir.h"
 #include "usher/member/tasks/task.h"
+#include "usher/volume/data_dir.h"
 
 enum { MEASURE_EVERY_MS = 10 * 60 * 1000 };
 

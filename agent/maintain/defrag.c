@@ -3,8 +3,8 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "usher/admin/maintenance_lock.h"
 #include "maintain/rules/defrag_decision.h"
+#include "usher/admin/maintenance_lock.h"
 #include "usher/member/survey.h"
 #include "usher/util/json_fields.h"
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/cluster/disk_verdict.h"
 #include "maintain/rules/leader_site_decision.h"
+#include "usher/cluster/disk_verdict.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"
 

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/cluster/version.h"
 #include "maintain/rules/verify_decision.h"
 #include "usher/admin/admin.h"
+#include "usher/cluster/version.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/volume/volume_probe.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
 #include "usher/util/certificate.h"
+#include "usher/volume/volume_probe.h"
 
 enum { REQUEST_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200 };
 

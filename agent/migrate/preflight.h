@@ -2,8 +2,8 @@
  * collects the facts and prints the report; the tables in core/operate/preflight_*.c define findings and severities. */
 #pragma once
 
-#include "usher/migrate/rules/preflight_findings.h"
 #include "usher/admin/admin.h"
+#include "usher/migrate/rules/preflight_findings.h"
 #include "usher/util/bounded_text.h"
 
 enum { CALLERS_MAX = 32, FINDING_TEXT_BYTES = 4096, REPORT_BYTES = 256 * 1024 };

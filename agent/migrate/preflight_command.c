@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "usher/cli/commands.h"
 #include "preflight.h"
+#include "usher/cli/commands.h"
 #include "usher/world/real_world.h"
 
 struct parts {

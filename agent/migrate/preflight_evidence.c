@@ -2,10 +2,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "preflight.h"
 #include "usher/cluster/known_bad.h"
 #include "usher/member/messages/message.h"
 #include "usher/member/messages/wait_details.h"
-#include "preflight.h"
 #include "usher/util/certificate.h"
 
 static const char *comma(const struct message *out) { return out->seen_bytes > 0 ? ", " : ""; }

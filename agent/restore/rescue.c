@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/member/restore/rules/rescue_decision.h"
+#include "usher/admin/admin.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/restore/restore.h"
-#include "usher/admin/admin.h"
+#include "usher/member/restore/rules/rescue_decision.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 

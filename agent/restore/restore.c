@@ -10,10 +10,10 @@
 
 #include "restore_parts.h"
 #include "usher/cluster/record_restore.h"
-#include "usher/volume/snapshot_file.h"
-#include "usher/volume/volume_probe.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
+#include "usher/volume/snapshot_file.h"
+#include "usher/volume/volume_probe.h"
 
 /* An agent reports its volume after LAST_DATA_AFTER_MS without a quorum, in its next iteration. */
 enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 500 };

@@ -4,10 +4,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "restore/rules/restore_choice.h"
 #include "restore_parts.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/cluster/version.h"
-#include "restore/rules/restore_choice.h"
 #include "usher/member/join/observe.h"
 
 enum { USUAL_RESTORE_S = 45, MB = 1000 * 1000 };

@@ -7,10 +7,10 @@
 
 #include "restore_parts.h"
 #include "usher/cluster/record_restore.h"
+#include "usher/member/join/observe.h"
 #include "usher/member/tasks/rules/member_owner.h"
 #include "usher/volume/data_health.h"
 #include "usher/volume/snapshot_file.h"
-#include "usher/member/join/observe.h"
 
 enum { RECENT_S = 60 * 60 };
 

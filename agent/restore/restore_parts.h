@@ -4,10 +4,10 @@
 #pragma once
 
 #include "restore/rules/restore_decision.h"
-#include "usher/volume/password.h"
-#include "usher/member/restore/restore.h"
 #include "usher/admin/admin.h"
 #include "usher/backup/continuous/timeline.h"
+#include "usher/member/restore/restore.h"
+#include "usher/volume/password.h"
 
 enum { RESTORE_WRITE_TRIES = 5 }; /* of a compare-and-swap on the set record */
 enum { SOURCE_TEXT_BYTES = 400 };

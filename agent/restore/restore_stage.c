@@ -6,11 +6,11 @@
 #include <unistd.h>
 
 #include "restore_parts.h"
-#include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/backup/rules/shipping_decision.h"
-#include "usher/volume/snapshot_file.h"
+#include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/record/shipping_json.h"
 #include "usher/util/atomic_file.h"
+#include "usher/volume/snapshot_file.h"
 
 /* The object store may have been on the lost nodes, and a rescue lists it only for comparison. */
 enum { LIST_MS = 30 * 1000, RESCUE_LIST_MS = 10 * 1000 };

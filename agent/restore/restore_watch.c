@@ -4,9 +4,9 @@
 
 #include "restore_parts.h"
 #include "usher/cluster/record_restore.h"
-#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/tasks/rules/member_owner.h"
 
 /* PAUSE_AFTER_MS: where the other site's cluster serves already, the members find it within this time. */
 enum { RETRY_MS = 250, JSON_WAIT_MS = 3000, PAUSE_AFTER_MS = 10 * 1000, WRITE_MS = 5000 };

@@ -8,12 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "usher/cli/commands.h"
-#include "usher/client/etcd/maintenance.h"
 #include "client_secrets.h"
 #include "kube_data.h"
-#include "usher/server/control.h"
+#include "usher/cli/commands.h"
+#include "usher/client/etcd/maintenance.h"
 #include "usher/launcher/control_protocol.h"
+#include "usher/server/control.h"
 #include "usher/util/text_file.h"
 
 /* `etcd-usher install`: copies the launcher from this program's directory to one that containers share. */

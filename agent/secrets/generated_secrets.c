@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pki.h"
 #include "secrets/rules/secret_decision.h"
 #include "usher/util/log.h"
-#include "pki.h"
 
 enum { PASSWORD_BYTES = 24, JWT_KEY_BYTES = 32 /* RFC 7518's minimum for HS256 */, SERVER = 0, PEER, LEAVES };
 

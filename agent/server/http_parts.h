@@ -4,8 +4,8 @@
 
 #include <microhttpd.h>
 
-#include "usher/status/probe_verdict.h"
 #include "usher/server/serve.h"
+#include "usher/status/probe_verdict.h"
 #include "usher/util/deadline.h"
 #include "usher/util/net_clients.h"
 

@@ -4,8 +4,8 @@
 
 #include "settings_history.h"
 #include "settings_parse.h"
-#include "usher/cluster/version.h"
 #include "usher/backup/rules/schedule_decision.h"
+#include "usher/cluster/version.h"
 #include "usher/util/age_key.h"
 
 /* --- Settings with a syntax of their own --- */

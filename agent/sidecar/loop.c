@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/member/tasks/grace.h"
 #include "usher/cluster/record_owner.h"
-#include "usher/volume/wal_header.h"
 #include "usher/member/join/plan.h"
+#include "usher/member/tasks/grace.h"
 #include "usher/util/log.h"
+#include "usher/volume/wal_header.h"
 
 enum { ITERATION_MS = 1000, ITERATION_LEAVING_MS = 50 };
 /* The local etcd's status goes stale while tasks wait for unresponsive members. After this long no further time-boxed

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/member/tasks/rules/record_verdict.h"
 #include "usher/member/survey.h"
+#include "usher/member/tasks/rules/record_verdict.h"
 
 static bool is_stopping_for_restore(const struct sidecar *sidecar)
 {

@@ -1,9 +1,9 @@
 /* Collects the status that the HTTP server and the control socket publish: from the main loop, and from all members. */
 #pragma once
 
-#include "usher/status/published_status.h"
-#include "usher/settings/settings.h"
 #include "usher/member/tasks/sidecar.h"
+#include "usher/settings/settings.h"
+#include "usher/status/published_status.h"
 
 /* Copies the main loop's state. `out` is zeroed, or the previous status, whose responses are kept for a while. */
 void publish_fill(const struct sidecar *sidecar, struct published_status *out);

@@ -2,14 +2,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "publish.h"
 #include "usher/cli/commands.h"
+#include "usher/member/join/plan.h"
+#include "usher/member/tasks/sidecar.h"
+#include "usher/server/serve.h"
+#include "usher/util/footprint.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/wal_header.h"
-#include "usher/member/join/plan.h"
-#include "usher/server/serve.h"
-#include "usher/member/tasks/sidecar.h"
-#include "publish.h"
-#include "usher/util/footprint.h"
 #include "usher/world/real_world.h"
 
 enum { LEAVE_SLACK_MS = 3000, HOUR_MS = 3600 * 1000, TRIM_EVERY_MS = 60 * 1000 };

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/net/url.h"
 #include "usher/cluster/quorum.h"
+#include "usher/net/url.h"
 
 struct location {            /* for "http://etcd-0.db.west.example:2380": */
     char stem[NAME_BYTES];   /* "etcd" */

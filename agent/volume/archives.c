@@ -9,8 +9,8 @@
 #include <time.h>
 
 #include "data_paths.h"
-#include "usher/volume/wal_header.h"
 #include "usher/util/utc_time.h"
+#include "usher/volume/wal_header.h"
 
 enum { STAT_BLOCK_BYTES = 512 };
 

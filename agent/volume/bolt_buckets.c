@@ -6,11 +6,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "usher/volume/bolt_format.h"
 #include "data_paths.h"
-#include "usher/volume/protobuf.h"
 #include "usher/cluster/version.h"
+#include "usher/volume/bolt_format.h"
 #include "usher/volume/data_health.h"
+#include "usher/volume/protobuf.h"
 
 enum { FIRST_PAGES = 4 }; /* the size of a database that was never written to */
 enum { BUCKET_NAME_BYTES = 16, KEY_TEXT_BYTES = 32 };

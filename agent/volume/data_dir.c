@@ -15,9 +15,9 @@
 
 #include "data_paths.h"
 #include "usher/launcher/trial_protocol.h"
-#include "usher/volume/wal_header.h"
 #include "usher/util/text_file.h"
 #include "usher/util/utc_time.h"
+#include "usher/volume/wal_header.h"
 
 static bool is_directory(const char *path)
 {

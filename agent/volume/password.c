@@ -10,9 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "usher/util/typed_text.h"
 #include "usher/volume/data_health.h"
 #include "usher/volume/snapshot_checksum.h"
-#include "usher/util/typed_text.h"
 
 enum { FILE_BYTES = 4 * NAME_BYTES }; /* UTF-16 is longer */
 

@@ -11,13 +11,13 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "usher/volume/bolt_format.h"
 #include "data_paths.h"
-#include "usher/member/restore/rules/restore_objection.h"
 #include "usher/launcher/trial_protocol.h"
+#include "usher/member/restore/rules/restore_objection.h"
+#include "usher/util/text_file.h"
+#include "usher/volume/bolt_format.h"
 #include "usher/volume/data_health.h"
 #include "usher/volume/snapshot_checksum.h"
-#include "usher/util/text_file.h"
 
 #define STAGED_PREFIX ".usher-request-"
 

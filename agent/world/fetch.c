@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "usher/volume/data_dir.h"
-#include "usher/volume/password.h"
 #include "usher/backup/continuous/timeline.h"
 #include "usher/util/log.h"
 #include "usher/util/wake.h"
+#include "usher/volume/data_dir.h"
+#include "usher/volume/password.h"
 
 /* Retry delay: a missing snapshot or permission may appear later. */
 enum { AGAIN_MS = 15 * 1000 };

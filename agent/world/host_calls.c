@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/member/restore/rules/restore_sources.h"
-#include "usher/volume/data_health.h"
-#include "usher/record/record_json.h"
 #include "usher/backup/store/store.h"
+#include "usher/member/restore/rules/restore_sources.h"
+#include "usher/record/record_json.h"
 #include "usher/util/child.h"
+#include "usher/volume/data_health.h"
 
 #define OWN_PROGRAM "/proc/self/exe"
 

@@ -21,8 +21,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "backup/store/s3/s3.h"
 #include "backup/store/objects.h"
+#include "backup/store/s3/s3.h"
 
 enum { PIECE_BYTES = 32 * 1024 /* the size of etcd's snapshot chunks */, ATTEMPTS_MAX = 10 };
 

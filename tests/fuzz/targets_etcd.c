@@ -1,12 +1,12 @@
 /* Fuzz targets for etcd's responses and metrics. */
 #include <string.h>
 
-#include "client/http/grpc_call.h"
-#include "targets.h"
 #include "client/etcd/etcd_grpc.h"
+#include "client/http/grpc_call.h"
+#include "import/v2_stream.h"
+#include "targets.h"
 #include "usher/client/etcd/etcd_wire.h"
 #include "usher/client/etcd/maintenance.h"
-#include "import/v2_stream.h"
 
 static void check_member(const struct member *member)
 {

@@ -4,21 +4,21 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "backup/store/s3/s3_call.h"
-#include "backup/format/unpack.h"
-#include "targets.h"
-#include "usher/member/join/rules/join_decision.h"
-#include "usher/cluster/permit.h"
 #include "backup/format/bolt_stream.h"
-#include "usher/volume/wal_header.h"
+#include "backup/format/unpack.h"
+#include "backup/store/s3/s3_call.h"
+#include "targets.h"
+#include "usher/cluster/permit.h"
 #include "usher/member/join/facts_json.h"
+#include "usher/member/join/rules/join_decision.h"
 #include "usher/record/record_json.h"
-#include "usher/util/listen_address.h"
-#include "usher/status/status_formats.h"
 #include "usher/settings/settings.h"
+#include "usher/status/status_formats.h"
+#include "usher/util/listen_address.h"
 #include "usher/util/memory_limit.h"
 #include "usher/util/net_clients.h"
 #include "usher/util/typed_text.h"
+#include "usher/volume/wal_header.h"
 
 static void feed_wal(const char *bytes, size_t length)
 {

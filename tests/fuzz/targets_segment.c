@@ -1,10 +1,10 @@
 /* The two streams of a continuous backup: etcd's watch, and the stored segment. */
 #include <string.h>
 
-#include "targets.h"
-#include "usher/cluster/fnv1a.h"
-#include "usher/client/etcd/etcd_watch.h"
 #include "backup/continuous/segment.h"
+#include "targets.h"
+#include "usher/client/etcd/etcd_watch.h"
+#include "usher/cluster/fnv1a.h"
 
 /* Both corpus files have the revisions 5 to 7 of this cluster. */
 enum { CLUSTER = 0xc1, FIRST = 5, LAST = 7 };

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "stubs/stub_world.h"
 #include "rules.h"
+#include "stubs/stub_world.h"
 #include "usher/cluster/quorum.h"
 
 enum { LIST_MAX = 7, MEMBER_KINDS = 4, UP = 1, LEARNER = 2 };

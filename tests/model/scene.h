@@ -3,8 +3,8 @@
  * mutated in place, and the large arrays are never copied. */
 #pragma once
 
-#include "usher/member/join/rules/join_decision.h"
 #include "usher/cluster/quorum.h"
+#include "usher/member/join/rules/join_decision.h"
 
 enum {
     SELF_ID = 0xa0,  /* the member on our volume, which the member list may contain */

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "stubs/auth_store.h"
 #include "sim.h"
+#include "stubs/auth_store.h"
 
 enum { CHANGE_PERCENT = 5, DELIVERY_PERCENT = 10, SETTLE_MS = 90 * 1000, QUIET_MS = 70 * 1000, VARIANTS = 3 };
 

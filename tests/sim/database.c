@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/volume/bolt_format.h"
 #include "restore.h"
 #include "usher/cluster/fnv1a.h"
+#include "usher/volume/bolt_format.h"
 
 #define DATA_MARK "sim-data "
 

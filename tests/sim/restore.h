@@ -8,8 +8,8 @@
 #pragma once
 
 #include "sim.h"
-#include "usher/cluster/record_restore.h"
 #include "usher/admin/admin.h"
+#include "usher/cluster/record_restore.h"
 
 /* -- database.c: the smallest bbolt file that has all that the agent reads -- */
 enum { DATABASE_PAGE_BYTES = 2048, DATABASE_BYTES = 3 * DATABASE_PAGE_BYTES, SNAPSHOT_BYTES = DATABASE_BYTES + 32 };

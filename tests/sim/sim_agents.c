@@ -1,5 +1,5 @@
-/* Simulates what agents report to each other in /status (see agent/client/etcd/agent_port.c), snapshots, and the write that
- * verifies a restore. */
+/* Simulates what agents report to each other in /status (see agent/client/etcd/agent_port.c), snapshots, and the write
+ * that verifies a restore. */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>

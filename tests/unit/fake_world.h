@@ -3,8 +3,8 @@
  * `view`. */
 #pragma once
 
-#include "stubs/stub_world.h"
 #include "fake_clock.h"
+#include "stubs/stub_world.h"
 #include "usher/member/tasks/sidecar.h"
 
 struct fake_world {

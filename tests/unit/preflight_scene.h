@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "migrate/rules/preflight_rows.h"
 #include "join_bench.h"
 #include "migrate/preflight.h"
+#include "migrate/rules/preflight_rows.h"
 
 enum { MB = 1000 * 1000, SECOND = 1 /* the index of the member that most cases change */, FOUND_MAX = 3 };
 

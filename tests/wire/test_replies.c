@@ -10,8 +10,8 @@
 #include <cmocka.h>
 #include <jansson.h>
 
-#include "client/http/grpc_call.h"
 #include "client/etcd/etcd_grpc.h"
+#include "client/http/grpc_call.h"
 #include "usher/client/etcd/etcd_wire.h"
 
 struct recorded {

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "segment_format.h"
-#include "usher/volume/field_stream.h"
 #include "usher/backup/store/location.h"
+#include "usher/volume/field_stream.h"
 
 #define FOLDER_PREFIX "changes-"
 

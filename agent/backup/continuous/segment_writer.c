@@ -7,9 +7,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "segment.h"
 #include "segment_format.h"
 #include "usher/backup/store/location.h"
-#include "segment.h"
 #include "usher/util/atomic_file.h"
 #include "usher/util/temporary_file.h"
 

@@ -7,11 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/backup/rules/shipping_decision.h"
-#include "usher/client/etcd/etcd_watch.h"
-#include "usher/admin/admin.h"
 #include "backup/store/objects.h"
 #include "segment.h"
+#include "usher/admin/admin.h"
+#include "usher/backup/rules/shipping_decision.h"
+#include "usher/client/etcd/etcd_watch.h"
 #include "usher/util/json_fields.h"
 
 enum {

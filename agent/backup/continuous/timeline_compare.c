@@ -1,8 +1,8 @@
 /* A cluster that starts from older volumes keeps its ID, and gives the same revisions to other changes. Names cannot
  * show that, so the files that share a revision are compared. */
 #include "timeline_parts.h"
-#include "usher/cluster/fnv1a.h"
 #include "usher/backup/fold/snapshot_history.h"
+#include "usher/cluster/fnv1a.h"
 
 struct digest {
     uint64_t compacted; /* a snapshot may have lost the deletes of this revision */

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/store/objects.h"
 #include "timeline_parts.h"
 #include "usher/backup/fold/snapshot_history.h"
-#include "backup/store/objects.h"
 
 enum { CLUSTERS_MAX = 1024 };
 

@@ -4,13 +4,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/format/bolt_stream.h"
 #include "bolt_iterator.h"
 #include "bolt_writer.h"
 #include "change_spool.h"
 #include "fold_plan.h"
 #include "usher/volume/mvcc_format.h"
 #include "usher/volume/protobuf.h"
-#include "backup/format/bolt_stream.h"
 #include "usher/volume/snapshot_checksum.h"
 
 struct fold {

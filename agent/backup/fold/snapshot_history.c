@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "bolt_iterator.h"
+#include "usher/volume/data_health.h"
 #include "usher/volume/mvcc_format.h"
 #include "usher/volume/protobuf.h"
-#include "usher/volume/data_health.h"
 
 /* A compaction deletes records as soon as it is scheduled, so the higher of both marks counts. */
 static bool read_mark(void *self, const struct bolt_entry *entry, bool *out_is_done, struct usher_error *err)

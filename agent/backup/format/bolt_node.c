@@ -2,9 +2,9 @@
 
 #include <string.h>
 
+#include "usher/cluster/fnv1a.h"
 #include "usher/volume/mvcc_format.h"
 #include "usher/volume/protobuf.h"
-#include "usher/cluster/fnv1a.h"
 
 static uint64_t smaller(uint64_t a, uint64_t b) { return a < b ? a : b; }
 

@@ -5,8 +5,8 @@
 
 #include "age.h"
 #include "bolt_stream.h"
-#include "usher/volume/snapshot_checksum.h"
 #include "usher/util/atomic_file.h"
+#include "usher/volume/snapshot_checksum.h"
 
 struct snapshot_reader {
     const char *name;    /* for messages; borrowed */

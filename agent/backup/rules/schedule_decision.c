@@ -2,9 +2,9 @@
 
 #include <string.h>
 
+#include "usher/backup/rules/snapshot_decision.h"
 #include "usher/cluster/etcd_timing.h"
 #include "usher/cluster/member_health.h"
-#include "usher/backup/rules/snapshot_decision.h"
 
 enum {
     POLLS_MS = 3000,         /* one of our polls, and the pause before it */

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "usher/backup/store/store.h"
 #include "usher/cli/commands.h"
 #include "usher/launcher/trial_protocol.h"
-#include "usher/backup/store/store.h"
 #include "usher/util/age_key.h"
 
 enum { IDLE_TIMEOUT_MS = 10 * 60 * 1000 }; /* the sender may be a slow pipeline, or wait for a passphrase */

@@ -5,19 +5,19 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/backup/snapshot/snapshot_location.h"
 #include "snapshot_scheduled.h"
 #include "snapshot_target.h"
-#include "usher/backup/rules/snapshot_decision.h"
 #include "usher/backup/rules/shipping_decision.h"
-#include "usher/volume/data_dir.h"
-#include "usher/volume/data_health.h"
-#include "usher/volume/snapshot_file.h"
-#include "usher/volume/wal_header.h"
+#include "usher/backup/rules/snapshot_decision.h"
+#include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/member/join/observe.h"
 #include "usher/record/shipping_json.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/utc_time.h"
+#include "usher/volume/data_dir.h"
+#include "usher/volume/data_health.h"
+#include "usher/volume/snapshot_file.h"
+#include "usher/volume/wal_header.h"
 
 enum { ELECTION_MS = 10 * 1000, REQUEST_MS = 2000, SCHEDULED_WAIT_MS = 20 * 1000 };
 

@@ -12,10 +12,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "usher/volume/snapshot_file.h"
 #include "usher/backup/fold/snapshot_history.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/utc_time.h"
+#include "usher/volume/snapshot_file.h"
 
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
 {

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/backup/rules/schedule_decision.h"
+#include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/member/join/observe.h"
 
 enum { PRINT_EVERY_MS = 1000, LIST_MS = 15 * 1000 };

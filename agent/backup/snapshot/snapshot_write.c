@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "usher/backup/snapshot/snapshot_location.h"
+#include "usher/util/json_fields.h"
 #include "usher/volume/scratch.h"
 #include "usher/volume/snapshot_file.h"
-#include "usher/util/json_fields.h"
 
 static bool refuse_existing(const char *path, struct usher_error *err)
 {

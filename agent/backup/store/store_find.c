@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/store/s3/s3.h"
 #include "backup/continuous/segment.h"
+#include "backup/store/s3/s3.h"
 #include "usher/util/bounded_text.h"
 
 enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200, NAME_LIST_MAX = 1000 * 1000 };

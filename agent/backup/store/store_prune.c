@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "store_parts.h"
 #include "backup/continuous/segment.h"
+#include "store_parts.h"
 
 struct sweep {
     const struct store *store;

@@ -4,10 +4,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/client/etcd/client_parts.h"
-#include "usher/cluster/record_restore.h"
-#include "usher/cluster/plan_state.h"
 #include "usher/backup/rules/shipping_decision.h"
+#include "usher/client/etcd/client_parts.h"
+#include "usher/cluster/plan_state.h"
+#include "usher/cluster/record_restore.h"
 #include "usher/record/record_json.h"
 #include "usher/record/shipping_json.h"
 #include "usher/util/json_fields.h"

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/client/etcd/client_parts.h"
 #include "etcd_grpc.h"
+#include "usher/client/etcd/client_parts.h"
 
 static struct http_tls tls_of(const struct tls_settings *settings)
 {

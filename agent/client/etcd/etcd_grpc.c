@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "usher/client/etcd/client_parts.h"
 #include "etcd_calls.pb-c.h"
+#include "usher/client/etcd/client_parts.h"
 #include "usher/cluster/etcd_answer.h"
 
 static bool encode(const void *request_type, const char *json, struct bounded_text *out_message)

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "usher/client/etcd/client_parts.h"
-#include "usher/volume/password.h"
 #include "usher/util/base64.h"
+#include "usher/volume/password.h"
 
 enum { LOGIN_MS = 30 * 1000, LOGIN_EVERY_MS = 5000, ROLES_EVERY_MS = 30 * 1000 };
 enum { LOGIN_SHARE = 10, CONNECT_WAIT_MS = 1000 };

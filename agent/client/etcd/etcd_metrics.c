@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/cluster/version.h"
 #include "usher/client/etcd/etcd_wire.h"
+#include "usher/cluster/version.h"
 
 enum { NUMBER_BYTES = 32 };
 

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/client/etcd/client_parts.h"
 #include "poll_parts.h"
-#include "usher/cluster/version.h"
+#include "usher/client/etcd/client_parts.h"
 #include "usher/client/etcd/reach.h"
+#include "usher/cluster/version.h"
 
 enum { RESOLVE_MS = 2000, LOGIN_WAIT_MS = 1000, LEARNERS_MS = 500 };
 

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/client/etcd/agent_port.h"
 #include "usher/client/etcd/client_parts.h"
 #include "usher/cluster/version.h"
-#include "usher/client/etcd/agent_port.h"
 
 struct round {
     struct etcd_client *client;

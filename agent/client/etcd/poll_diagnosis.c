@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/client/etcd/client_parts.h"
 #include "poll_parts.h"
+#include "usher/client/etcd/client_parts.h"
 
 static void ask_version(struct http_batch *batch, struct probe *probe, enum request_type request_type,
                         const char *scheme, const struct http_tls *tls_or_null)

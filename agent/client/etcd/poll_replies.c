@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/client/etcd/client_parts.h"
 #include "poll_parts.h"
+#include "usher/client/etcd/client_parts.h"
 
 static bool was_unresponsive(const struct etcd_client *client, const char *address)
 {

@@ -1,8 +1,8 @@
 /* `etcd-usher verify`: decides whether all members hold the same data. What was not compared never counts as equal. */
 #pragma once
 
-#include "usher/cluster/etcd_answer.h"
 #include "usher/admin/rules/admin_decision.h"
+#include "usher/cluster/etcd_answer.h"
 
 /* Arrays are indexed like the view's list. */
 struct verify_facts {

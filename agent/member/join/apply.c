@@ -8,8 +8,8 @@
 
 #include "usher/cluster/retry_schedule.h"
 #include "usher/member/join/observe.h"
-#include "usher/member/restore/restore.h"
 #include "usher/member/messages/wait_details.h"
+#include "usher/member/restore/restore.h"
 #include "usher/util/log.h"
 
 /* etcd needs each voter connected for 5 s. After that, identify the unavailable one, and repeat periodically. */

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "member/join/rules/initial_cluster.h"
+#include "usher/member/join/apply.h"
+#include "usher/member/join/plan.h"
 #include "usher/member/restore/rules/restore_objection.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/snapshot_file.h"
-#include "usher/member/join/apply.h"
-#include "usher/member/join/plan.h"
 
 static void plan_done(struct plan **plan) { free(*plan); }
 

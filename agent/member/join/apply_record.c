@@ -3,19 +3,19 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/cluster/record_restore.h"
-#include "usher/member/tasks/rules/record_verdict.h"
-#include "usher/volume/data_health.h"
-#include "usher/volume/snapshot_file.h"
-#include "usher/volume/wal_header.h"
-#include "usher/member/join/apply.h"
 #include "launcher_link.h"
+#include "usher/cluster/record_restore.h"
+#include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/restore/restore.h"
+#include "usher/member/tasks/rules/record_verdict.h"
 #include "usher/util/log.h"
 #include "usher/util/text_file.h"
 #include "usher/util/utc_time.h"
+#include "usher/volume/data_health.h"
+#include "usher/volume/snapshot_file.h"
+#include "usher/volume/wal_header.h"
 
 /* Edits go to a copy, so that an unwritten change is never taken for the stored record. */
 struct set_record *apply_record_edit(struct usher *usher)

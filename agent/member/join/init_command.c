@@ -2,11 +2,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "join_loop.h"
 #include "usher/cli/commands.h"
+#include "usher/member/join/plan.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/wal_header.h"
-#include "join_loop.h"
-#include "usher/member/join/plan.h"
 #include "usher/world/real_world.h"
 
 struct init_parts {

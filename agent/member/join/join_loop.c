@@ -1,12 +1,12 @@
 #include "join_loop.h"
 
 #include "usher/member/join/apply.h"
-#include "usher/member/messages/message.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/join/question.h"
-#include "usher/member/restore/restore.h"
+#include "usher/member/messages/message.h"
 #include "usher/member/messages/wait_details.h"
+#include "usher/member/restore/restore.h"
 #include "usher/util/log.h"
 
 enum { WAIT_LINE_EVERY_MS = 10 * 1000, UNDO_ADD_MS = 3000 };

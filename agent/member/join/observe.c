@@ -4,15 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "member/join/rules/local_verdict.h"
 #include "usher/cluster/record_owner.h"
 #include "usher/cluster/record_restore.h"
-#include "member/join/rules/local_verdict.h"
-#include "usher/volume/data_health.h"
-#include "usher/volume/wal_header.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/restore/restore.h"
 #include "usher/util/log.h"
 #include "usher/util/typed_text.h"
+#include "usher/volume/data_health.h"
+#include "usher/volume/wal_header.h"
 
 static void read_file_permits(struct usher *usher)
 {

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "launcher_link.h"
 #include "usher/cluster/etcd_flags.h"
 #include "usher/launcher/trial_protocol.h"
-#include "launcher_link.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
 

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "usher/cluster/record_owner.h"
+#include "usher/member/join/observe.h"
 #include "usher/member/tasks/rules/member_owner.h"
 #include "usher/volume/wal_header.h"
-#include "usher/member/join/observe.h"
 
 /* By name: a backup tool restores the pods without their owner references. */
 static void read_our_set(const struct usher *usher, struct stateful_set_facts *out, struct usher_error *err)

@@ -5,10 +5,10 @@
 #include "usher/cluster/cluster_view.h"
 #include "usher/cluster/version.h"
 #include "usher/launcher/trial_protocol.h"
-#include "usher/volume/data_health.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
 #include "usher/util/log.h"
+#include "usher/volume/data_health.h"
 
 void observe_etcd_version(struct usher *usher)
 {

@@ -10,10 +10,10 @@
 
 #include "config_settings.h"
 #include "usher/launcher/trial_protocol.h"
-#include "usher/volume/wal_header.h"
 #include "usher/member/join/facts_json.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/text_file.h"
+#include "usher/volume/wal_header.h"
 
 enum { PLAN_FILE_BYTES = 64 * 1024, FACTS_FILE_BYTES = 1024 * 1024, PLAN_MODE = 0640 };
 enum { URLS_BYTES = MEMBER_URLS_MAX * URL_BYTES };

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/member/messages/message.h"
 #include "usher/member/join/plan.h"
+#include "usher/member/messages/message.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/log.h"
 

@@ -1,8 +1,8 @@
 /* After some time without a quorum, publishes in /status what our volume holds, so that `etcd-usher rescue` can choose
  * among the remaining volumes. etcd itself does not report that until it has had a quorum once. */
-#include "usher/volume/data_health.h"
-#include "usher/member/tasks/task.h"
 #include "member/tasks/voters.h"
+#include "usher/member/tasks/task.h"
+#include "usher/volume/data_health.h"
 
 enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };
 

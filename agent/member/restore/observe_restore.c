@@ -4,16 +4,16 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/cluster/record_restore.h"
-#include "usher/member/restore/rules/restore_objection.h"
-#include "usher/launcher/trial_protocol.h"
-#include "usher/volume/data_health.h"
-#include "usher/volume/password.h"
-#include "usher/volume/snapshot_file.h"
 #include "member/join/launcher_link.h"
+#include "usher/cluster/record_restore.h"
+#include "usher/launcher/trial_protocol.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/restore/restore.h"
+#include "usher/member/restore/rules/restore_objection.h"
+#include "usher/volume/data_health.h"
+#include "usher/volume/password.h"
+#include "usher/volume/snapshot_file.h"
 
 enum { PODS_MS = 2000, ASK_VOLUMES_MS = 2000, ASK_LOST_MS = 1000, REPORT_BYTES = 64 };
 

@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/member/restore/rules/restore_objection.h"
-#include "usher/launcher/trial_protocol.h"
 #include "member/join/launcher_link.h"
+#include "usher/launcher/trial_protocol.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/restore/restore.h"
+#include "usher/member/restore/rules/restore_objection.h"
 
 enum { REPORT_BYTES = 8192, CHECK_MS = 10 * 1000 };
 /* An etcd that has just died fails the check, too. The launcher has reported the real cause by the next attempt. */

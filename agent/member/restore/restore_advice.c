@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "usher/cluster/record_restore.h"
-#include "usher/member/restore/rules/restore_objection.h"
-#include "usher/member/restore/rules/restore_members.h"
-#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/restore/restore.h"
+#include "usher/member/restore/rules/restore_members.h"
+#include "usher/member/restore/rules/restore_objection.h"
+#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/util/log.h"
 
 enum { LIST_EVERY_MS = 60 * 1000, LIST_MS = 2000 };

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "usher/cluster/record_restore.h"
-#include "usher/member/restore/rules/restore_objection.h"
-#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/restore/restore.h"
+#include "usher/member/restore/rules/restore_objection.h"
+#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/util/log.h"
 
 /* The end of a trial counts too, because the bootstrap member confirms its stop with it. */

@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/cluster/record_restore.h"
-#include "usher/volume/snapshot_file.h"
-#include "usher/member/join/apply.h"
 #include "member/join/launcher_link.h"
+#include "usher/cluster/record_restore.h"
+#include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/text_file.h"
+#include "usher/volume/snapshot_file.h"
 
 enum { READ_PROMPTED_MS = 900, READ_PROMPTED_IN_TRIAL_MS = 100, READ_IN_OUTAGE_MS = 5000 };
 enum { SIGNAL_AGAIN_MS = 5000, PROMPT_AGAIN_MS = 5000, STOPPING_ITERATION_MS = 100 };

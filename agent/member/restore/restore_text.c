@@ -4,8 +4,8 @@
 #include <time.h>
 
 #include "usher/cluster/record_restore.h"
-#include "usher/member/restore/rules/restore_objection.h"
 #include "usher/member/restore/restore.h"
+#include "usher/member/restore/rules/restore_objection.h"
 
 enum { MB = 1000 * 1000, MINUTE_S = 60, HOUR_S = 60 * MINUTE_S, DAY_S = 24 * HOUR_S };
 

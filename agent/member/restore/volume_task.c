@@ -3,10 +3,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "usher/member/tasks/task.h"
 #include "usher/volume/scratch.h"
 #include "usher/volume/snapshot_file.h"
 #include "usher/volume/volume_probe.h"
-#include "usher/member/tasks/task.h"
 
 enum { TRY_EVERY_MS = 60 * 1000, TRY_AGAIN_MS = 2000, CLEAN_EVERY_MS = 15 * 1000 };
 

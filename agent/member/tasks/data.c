@@ -3,11 +3,11 @@
  * etcd's last log lines are quoted, but never cause a change. */
 #include <string.h>
 
-#include "usher/member/join/rules/join_decision.h"
-#include "usher/member/join/apply.h"
 #include "member/join/launcher_link.h"
+#include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/question.h"
+#include "usher/member/join/rules/join_decision.h"
 #include "usher/member/tasks/task.h"
 
 struct data_memory {

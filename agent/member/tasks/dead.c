@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/member/tasks/rules/dead_member.h"
-#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/iteration.h"
+#include "usher/member/tasks/rules/dead_member.h"
+#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/member/tasks/task.h"
 
 struct dead_removal { /* part of the task's state */

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/member/tasks/grace.h"
-#include "usher/member/tasks/rules/leave_decision.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/tasks/grace.h"
+#include "usher/member/tasks/rules/leave_decision.h"
 #include "usher/member/tasks/task.h"
 
 /* --- a dead peer --- */

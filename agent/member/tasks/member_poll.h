@@ -2,11 +2,11 @@
  * requests run concurrently, so distant members cost only one round trip. */
 #pragma once
 
-#include "usher/cluster/probe_result.h"
-#include "usher/net/tcp_clients.h"
-#include "usher/member/tasks/rules/promote_decision.h"
 #include "member/tasks/rules/reached.h"
+#include "usher/cluster/probe_result.h"
 #include "usher/member/tasks/iteration.h"
+#include "usher/member/tasks/rules/promote_decision.h"
+#include "usher/net/tcp_clients.h"
 
 enum { MEMBER_POLL_MAX = MEMBERS_MAX + 2 };
 

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "usher/member/join/rules/join_decision.h"
+#include "usher/member/restore/restore.h"
 #include "usher/member/tasks/rules/health_verdict.h"
 #include "usher/member/tasks/rules/member_owner.h"
-#include "usher/member/restore/restore.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/bounded_text.h"
 #include "voters.h"

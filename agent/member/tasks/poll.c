@@ -1,12 +1,12 @@
 /* The poll at the start of each iteration: the local etcd, and the other members when needed. */
 #include "usher/cluster/known_bad.h"
 #include "usher/cluster/member_health.h"
-#include "usher/cluster/record_restore.h"
 #include "usher/cluster/quorum.h"
-#include "usher/volume/data_health.h"
+#include "usher/cluster/record_restore.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/sidecar.h"
 #include "usher/util/log.h"
+#include "usher/volume/data_health.h"
 
 enum { POLL_MS = 2000, REMOTE_MEMBER_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
 enum {

@@ -3,12 +3,12 @@
  * start of etcd, and none afterwards. */
 #include <string.h>
 
-#include "usher/maintain/disk_task.h"
-#include "member_poll.h"
-#include "usher/volume/data_dir.h"
 #include "member/join/launcher_link.h"
+#include "member_poll.h"
+#include "usher/maintain/disk_task.h"
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"
+#include "usher/volume/data_dir.h"
 
 enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };
 enum { REPORT_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000 };

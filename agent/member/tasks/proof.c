@@ -2,8 +2,8 @@
  * the leave waits or the API fails. At most one attempt per iteration; retries back off and honour Retry-After. */
 #include <string.h>
 
-#include "usher/member/tasks/grace.h"
 #include "leave.h"
+#include "usher/member/tasks/grace.h"
 #include "usher/member/tasks/rules/leave_decision.h"
 #include "usher/member/tasks/task.h"
 

@@ -4,18 +4,18 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/cluster/record_restore.h"
-#include "usher/cluster/fnv1a.h"
-#include "usher/launcher/trial_protocol.h"
-#include "usher/member/tasks/rules/member_owner.h"
-#include "usher/member/tasks/rules/record_verdict.h"
-#include "usher/volume/data_dir.h"
-#include "usher/member/join/apply.h"
 #include "member/join/join_loop.h"
+#include "usher/cluster/fnv1a.h"
+#include "usher/cluster/record_restore.h"
+#include "usher/launcher/trial_protocol.h"
+#include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
+#include "usher/member/tasks/rules/member_owner.h"
+#include "usher/member/tasks/rules/record_verdict.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/text_file.h"
+#include "usher/volume/data_dir.h"
 
 enum { RECORD_AGAIN_MS = 5000, RECORD_RECHECK_MS = 4 * 60 * 1000 };
 /* A removal with an unknown outcome may take effect until etcd's request times out (5 s, plus an election or two). */

@@ -1,12 +1,12 @@
 /* Removes our own member: waits for our turn, and makes the call. */
 #include <stdlib.h>
 
-#include "usher/member/tasks/grace.h"
 #include "leave.h"
+#include "member/join/launcher_link.h"
 #include "member/tasks/rules/removal_steps.h"
 #include "usher/member/join/apply.h"
-#include "member/join/launcher_link.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/tasks/grace.h"
 #include "usher/member/tasks/task.h"
 
 enum { CALL_LEAST_MS = 1000, WATCH_MS = 1000, WATCH_EVERY_MS = 20, DRAIN_MS = 500, DRAIN_EVERY_MS = 2 };

@@ -2,11 +2,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/maintain/certificates_task.h"
-#include "usher/member/tasks/grace.h"
 #include "leave.h"
-#include "usher/member/tasks/rules/leave_decision.h"
+#include "usher/maintain/certificates_task.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/tasks/grace.h"
+#include "usher/member/tasks/rules/leave_decision.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/log.h"
 

@@ -1,8 +1,8 @@
 /* Keeps our peer URLs in the member list up to date, and warns if the other members still use a former address. */
 #include <string.h>
 
-#include "usher/cluster/etcd_timing.h"
 #include "member/tasks/rules/url_decision.h"
+#include "usher/cluster/etcd_timing.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"

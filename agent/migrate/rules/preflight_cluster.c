@@ -3,9 +3,9 @@
 
 #include "preflight_rows.h"
 #include "usher/cluster/cluster_view.h"
-#include "usher/etcd_releases.h"
 #include "usher/cluster/known_bad.h"
 #include "usher/cluster/quorum.h"
+#include "usher/etcd_releases.h"
 
 enum { SNAPSHOT_ENTRIES = 10000 }; /* etcd's default --snapshot-count since 3.6 */
 

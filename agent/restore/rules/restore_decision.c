@@ -2,10 +2,10 @@
 
 #include <string.h>
 
+#include "restore_choice.h"
 #include "restore_rows.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/cluster/version.h"
-#include "restore_choice.h"
 
 /* Restoring a running cluster is a deliberate rollback. During an outage the user expects the newest data. */
 static bool accepts_older_source(const struct restore_facts *facts)

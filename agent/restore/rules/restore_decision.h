@@ -3,10 +3,10 @@
  * result. Pure; zeroed facts refuse. */
 #pragma once
 
-#include "usher/member/restore/rules/restore_objection.h"
-#include "usher/member/restore/rules/restore_members.h"
-#include "usher/member/restore/rules/restore_sources.h"
 #include "usher/cluster/quorum.h"
+#include "usher/member/restore/rules/restore_members.h"
+#include "usher/member/restore/rules/restore_objection.h"
+#include "usher/member/restore/rules/restore_sources.h"
 
 #define RESTORE_STDIN "an uploaded file" /* the location of a snapshot that was uploaded */
 #define RESTORE_VOLUME "volume:"         /* followed by the slot, the location of a rescue */

@@ -1,7 +1,7 @@
 /* Judges a restore request that was made, up to the verified result. */
+#include "restore_decision.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/cluster/version.h"
-#include "restore_decision.h"
 
 static struct restore_decision step(enum restore_step next, enum reason reason, const char *slot)
 {

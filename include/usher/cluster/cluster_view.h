@@ -1,5 +1,5 @@
-/* The cluster state that one poll of etcd's endpoints observed. member/join/observe.c fills it in, and the decisions read it.
- * The poll skips our own address, loopback addresses and addresses that do not resolve. */
+/* The cluster state that one poll of etcd's endpoints observed. member/join/observe.c fills it in, and the decisions
+ * read it. The poll skips our own address, loopback addresses and addresses that do not resolve. */
 #pragma once
 
 #include "usher/cluster/member_list.h"

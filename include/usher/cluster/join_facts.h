@@ -1,12 +1,13 @@
-/* The input of the join decision (docs/design.md, Join). member/join/observe.c builds it, and decisions never modify it. A
- * zeroed struct means that everything is unknown, and leads to WAIT. Pointers are borrowed; NULL means not read. */
+/* The input of the join decision (docs/design.md, Join). member/join/observe.c builds it, and decisions never modify
+ * it. A zeroed struct means that everything is unknown, and leads to WAIT. Pointers are borrowed; NULL means not read.
+ */
 #pragma once
 
 #include "usher/cluster/api_facts.h"
-#include "usher/cluster/cluster_view.h"
-#include "usher/cluster/set_record.h"
 #include "usher/cluster/bootstrap_facts.h"
+#include "usher/cluster/cluster_view.h"
 #include "usher/cluster/permit.h"
+#include "usher/cluster/set_record.h"
 #include "usher/cluster/url_holder.h"
 
 enum wal_state {

@@ -1,5 +1,5 @@
-/* The start plan (docs/design.md, Files): how etcd is to be started, or why it is held back. member/join/plan.c renders it
- * into the files of --plan-dir; the launcher reads only `launch`. */
+/* The start plan (docs/design.md, Files): how etcd is to be started, or why it is held back. member/join/plan.c renders
+ * it into the files of --plan-dir; the launcher reads only `launch`. */
 #pragma once
 
 #include "usher/cluster/cluster_view.h"

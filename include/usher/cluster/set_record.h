@@ -5,9 +5,9 @@
 
 #include "usher/cluster/api_facts.h"
 #include "usher/cluster/member_list.h"
+#include "usher/cluster/permit.h"
 #include "usher/cluster/restore_request.h"
 #include "usher/cluster/taken_snapshot.h"
-#include "usher/cluster/permit.h"
 
 enum { SLOTS_MAX = 64, FORGOTTEN_MAX = 16 };
 

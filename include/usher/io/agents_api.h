@@ -3,8 +3,8 @@
 #pragma once
 
 #include "usher/cluster/agent_report.h"
-#include "usher/cluster/other_cluster.h"
 #include "usher/cluster/join_facts.h"
+#include "usher/cluster/other_cluster.h"
 #include "usher/util/deadline.h"
 
 struct volume_report; /* member/restore/rules/rescue_decision.h */

@@ -3,9 +3,9 @@
 
 #include "usher/cluster/alarms.h"
 #include "usher/cluster/cluster_view.h"
+#include "usher/cluster/disk_verdict.h"
 #include "usher/cluster/etcd_answer.h"
 #include "usher/cluster/member_settings.h"
-#include "usher/cluster/disk_verdict.h"
 #include "usher/cluster/peer_metrics.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "usher/cluster/data_health.h"
+#include "usher/cluster/join_facts.h"
 #include "usher/cluster/member_settings.h"
 #include "usher/cluster/taken_snapshot.h"
-#include "usher/cluster/join_facts.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
@@ -71,7 +71,8 @@ struct host_api {
      * location may be shared with other clusters. `out` is zeroed if there is none, or the listing fails. */
     void (*find_snapshot)(void *self, const struct set_record *record, struct deadline deadline,
                           struct taken_snapshot *out);
-    /* Checks the integrity of the data by reading it as etcd would, while no etcd has it open (volume/data_health.h). */
+    /* Checks the integrity of the data by reading it as etcd would, while no etcd has it open (volume/data_health.h).
+     */
     enum data_health (*check_data)(const char *data_dir, const char *wal_dir, struct deadline deadline,
                                    struct usher_error *err);
     /* Reads the flags of the local etcd from our pod's spec, or from the ETCD_* variables that we share with it. Pass

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "usher/cluster/certificate_times.h"
-#include "usher/cluster/probe_result.h"
 #include "usher/cluster/join_facts.h"
+#include "usher/cluster/probe_result.h"
 #include "usher/net/tcp_clients.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"

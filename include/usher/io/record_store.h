@@ -1,8 +1,8 @@
 /* Storage interface of the set record: a file on machines, a ConfigMap in Kubernetes. */
 #pragma once
 
-#include "usher/cluster/set_record.h"
 #include "usher/cluster/bootstrap_facts.h"
+#include "usher/cluster/set_record.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 

@@ -5,8 +5,6 @@
  * No function is NULL. Every call has a deadline, and leaves its outputs untouched on failure. Not thread-safe. */
 #pragma once
 
-#include "usher/volume/data_dir.h"
-#include "usher/volume/state_file.h"
 #include "usher/io/agents_api.h"
 #include "usher/io/clock_api.h"
 #include "usher/io/etcd_api.h"
@@ -14,6 +12,8 @@
 #include "usher/io/kube_api.h"
 #include "usher/io/maintenance_api.h"
 #include "usher/io/network_api.h"
+#include "usher/volume/data_dir.h"
+#include "usher/volume/state_file.h"
 
 struct world {
     void *self;          /* the first argument of every function */

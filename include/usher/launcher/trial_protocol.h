@@ -50,7 +50,8 @@
 /* Files next to member/ during a bootstrap from a snapshot: the agent downloads it, and the launcher restores it. All
  * are deleted once the member serves. */
 #define RESTORE_SNAPSHOT ".usher-restore.db" /* complete or absent; locked during the restore */
-#define RESTORE_SENT "usher-restore.db"      /* uploaded by an operator (backup/snapshot/receive_command.c), for --restore-from */
+#define RESTORE_SENT                                                                                                   \
+    "usher-restore.db" /* uploaded by an operator (backup/snapshot/receive_command.c), for --restore-from */
 /* The output of etcd's restore tool; as a suffix of a separate WAL directory, the restored WAL. */
 #define RESTORE_FOLDER ".usher-restore"
 #define RESTORE_DONE ".usher-restored" /* the same after the tool has succeeded; from here it is moved into place */

@@ -2,16 +2,16 @@
 #pragma once
 
 #include "usher/cluster/bootstrap_facts.h"
+#include "usher/cluster/own_status.h"
+#include "usher/io/record_store.h"
+#include "usher/io/world.h"
 #include "usher/member/join/rules/join_decision.h"
 #include "usher/member/restore/rules/advice_decision.h"
 #include "usher/member/restore/rules/restore_join.h"
-#include "usher/cluster/own_status.h"
 #include "usher/member/tasks/rules/peer_connectivity.h"
-#include "usher/volume/state_file.h"
-#include "usher/io/record_store.h"
-#include "usher/io/world.h"
 #include "usher/settings/settings.h"
 #include "usher/util/error.h"
+#include "usher/volume/state_file.h"
 
 enum { LEARNER_TEXT_BYTES = 512, RESTORE_ADVICE_BYTES = 900 };
 

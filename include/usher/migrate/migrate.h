@@ -7,8 +7,8 @@
  * fault_tolerance, which are null without a quorum. Callers decide by step and reason; message is only for display. */
 #pragma once
 
-#include "usher/migrate/rules/migrate_decision.h"
 #include "usher/admin/admin.h"
+#include "usher/migrate/rules/migrate_decision.h"
 
 #define MIGRATE_USAGE                                                                                                  \
     "expected source=REPLICAS:FULL_SIZE:agent (or :plain, for pods without etcd-usher), target= in the same form, "    \

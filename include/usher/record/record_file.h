@@ -2,8 +2,8 @@
  * renames. On a hung network mount a call may exceed its deadline. */
 #pragma once
 
-#include "usher/cluster/set_record.h"
 #include "usher/cluster/bootstrap_facts.h"
+#include "usher/cluster/set_record.h"
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 

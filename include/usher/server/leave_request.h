@@ -13,8 +13,8 @@
 
 #include <stdint.h>
 
-#include "usher/reasons/reason.h"
 #include "usher/member/tasks/rules/leave_decision.h"
+#include "usher/reasons/reason.h"
 #include "usher/util/error.h"
 #include "usher/util/wake.h"
 

@@ -11,16 +11,16 @@
 
 #include <stdint.h>
 
-#include "usher/compiler.h"
+#include "usher/cluster/join_facts.h"
 #include "usher/cluster/member_health.h"
 #include "usher/cluster/member_list.h"
-#include "usher/cluster/record_restore.h"
-#include "usher/cluster/join_facts.h"
+#include "usher/cluster/own_status.h"
 #include "usher/cluster/plan_state.h"
+#include "usher/cluster/record_restore.h"
+#include "usher/compiler.h"
+#include "usher/member/tasks/rules/health_verdict.h"
 #include "usher/net/tcp_clients.h"
 #include "usher/reasons/reason.h"
-#include "usher/member/tasks/rules/health_verdict.h"
-#include "usher/cluster/own_status.h"
 #include "usher/util/error.h"
 #include "usher/util/message.h"
 

@@ -1,8 +1,8 @@
 /* Splits a protobuf message of any size into its fields, and holds only one field in memory. */
 #pragma once
 
-#include "usher/volume/change.h"
 #include "usher/util/bounded_text.h"
+#include "usher/volume/change.h"
 
 /* etcd limits a request to 1.5 MiB by default, and warns about a limit above 10 MiB. */
 enum { FIELD_MAX_BYTES = 15 * 1024 * 1024 };

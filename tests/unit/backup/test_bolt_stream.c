@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bolt_bench.h"
 #include "backup/format/bolt_stream.h"
+#include "bolt_bench.h"
 
 /* The root leaf holds the bucket "key" and the inline bucket "meta". The branch of "key" refers backward to a leaf with
  * two overflow pages, and forward to a small leaf. */

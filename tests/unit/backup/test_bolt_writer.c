@@ -13,10 +13,10 @@
 #include "backup/fold/bolt_iterator.h"
 #include "backup/fold/bolt_writer.h"
 #include "backup/fold/disk_sort.h"
-#include "usher/volume/mvcc_format.h"
+#include "backup/format/bolt_stream.h"
 #include "bolt_bench.h"
 #include "scratch.h"
-#include "backup/format/bolt_stream.h"
+#include "usher/volume/mvcc_format.h"
 
 enum { VALUE_BYTES_MAX = 1500 * 1000, FILE_BYTES_MAX = 32 * 1024 * 1024 };
 

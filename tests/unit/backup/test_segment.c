@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
+#include "backup/continuous/segment.h"
 #include "scratch.h"
 #include "usher/client/etcd/etcd_watch.h"
-#include "backup/continuous/segment.h"
 #include "usher/util/text_file.h"
 
 #define TIME_MS INT64_C(1800000000000)

@@ -17,12 +17,12 @@
 
 #include "backup/fold/bolt_iterator.h"
 #include "backup/fold/bolt_writer.h"
+#include "scratch.h"
+#include "usher/backup/fold/snapshot_history.h"
 #include "usher/volume/mvcc_format.h"
 #include "usher/volume/protobuf.h"
-#include "scratch.h"
 #include "usher/volume/snapshot_checksum.h"
 #include "usher/volume/snapshot_file.h"
-#include "usher/backup/fold/snapshot_history.h"
 
 enum { TEXT_BYTES = 1024, VALUE_BYTES_MAX = 600 * 1000, RECORD_BYTES_MAX = VALUE_BYTES_MAX + 100, BUMP = 1 };
 

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "usher/backup/rules/snapshot_decision.h"
 #include "maintain/rules/verify_decision.h"
+#include "usher/backup/rules/snapshot_decision.h"
 
 enum { CLUSTER = 0xc1, MEMBERS = 4, FIRST = 0xabc0 };
 

@@ -11,9 +11,9 @@
 #include <cmocka.h>
 #include <openssl/sha.h>
 
+#include "backup/continuous/segment.h"
 #include "bolt_bench.h"
 #include "scratch.h"
-#include "backup/continuous/segment.h"
 #include "usher/backup/store/store.h"
 
 static const struct store_limits limits = {.deadline = {INT64_MAX}};

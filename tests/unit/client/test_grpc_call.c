@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "client/http/grpc_call.h"
 #include "client/etcd/etcd_grpc.h"
+#include "client/http/grpc_call.h"
 #include "usher/client/etcd/etcd_wire.h"
 
 enum { MAX_BYTES = 4096 };

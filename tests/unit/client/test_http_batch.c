@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
+#include "client/etcd/etcd_grpc.h"
 #include "client/http/host_set.h"
 #include "http_bench.h"
-#include "client/etcd/etcd_grpc.h"
 
 struct waking {
     int fd;

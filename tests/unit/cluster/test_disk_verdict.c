@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "usher/cluster/disk_verdict.h"
 #include "usher/client/etcd/etcd_wire.h"
+#include "usher/cluster/disk_verdict.h"
 
 static struct disk_watch watch;
 static struct disk_facts facts;

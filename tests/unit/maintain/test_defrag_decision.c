@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "stubs/stub_world.h"
 #include "maintain/rules/defrag_decision.h"
+#include "stubs/stub_world.h"
 
 enum { CLUSTER = 0xc1, MB = 1000 * 1000, NEWEST = 5000, REVISION = 700 };
 

@@ -12,9 +12,9 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/volume/state_file.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
+#include "usher/volume/state_file.h"
 
 enum { OURS = 1, LEADER = 2, ADDED = 0xadd };
 

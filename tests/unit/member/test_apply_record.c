@@ -12,8 +12,8 @@
 #include "fake_world.h"
 #include "log_bench.h"
 #include "scratch.h"
-#include "usher/volume/state_file.h"
 #include "usher/member/join/apply.h"
+#include "usher/volume/state_file.h"
 
 static struct fake_world fake;
 static struct usher usher;

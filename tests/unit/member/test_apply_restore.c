@@ -16,10 +16,10 @@
 #include "scratch.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/launcher/trial_protocol.h"
-#include "usher/volume/snapshot_file.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/restore/restore.h"
+#include "usher/volume/snapshot_file.h"
 
 #define REQUEST_ID "0123456789abcdef0123456789abcdef"
 

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "member/join/rules/join_rows.h"
 #include "join_bench.h"
+#include "member/join/rules/join_rows.h"
 
 /* Our slot's member has started before, this volume is empty, and the agent has polled for 10 s. */
 static struct bench *lost(enum peer_connectivity connectivity)

@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "restore_scene.h"
-#include "usher/member/restore/rules/restore_objection.h"
 #include "usher/member/join/facts_json.h"
+#include "usher/member/restore/rules/restore_objection.h"
 
 static struct bench *bench;
 

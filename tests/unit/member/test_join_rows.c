@@ -5,8 +5,8 @@
 
 #include <cmocka.h>
 
-#include "member/join/rules/join_rows.h"
 #include "join_bench.h"
+#include "member/join/rules/join_rows.h"
 
 static void a_suggested_name_is_truncated_and_terminated(void **state)
 {

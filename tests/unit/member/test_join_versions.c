@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "member/join/rules/join_rows.h"
 #include "join_bench.h"
+#include "member/join/rules/join_rows.h"
 #include "usher/cluster/cluster_view.h"
 
 struct row {

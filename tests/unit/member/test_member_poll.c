@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "member/tasks/member_poll.h"
 #include "fake_world.h"
+#include "member/tasks/member_poll.h"
 #include "scratch.h"
 
 /* Members 1 to 3 are voters, and 2 leads. Member 4 is the learner. Member N responds at http://N-1. */

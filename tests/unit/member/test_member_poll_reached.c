@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "member/tasks/member_poll.h"
 #include "fake_world.h"
+#include "member/tasks/member_poll.h"
 #include "scratch.h"
 #include "usher/launcher/trial_protocol.h"
 

@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
-#include "scratch.h"
-#include "member/join/rules/bootstrap_peers.h"
 #include "member/join/join_loop.h"
+#include "member/join/rules/bootstrap_peers.h"
+#include "scratch.h"
 #include "usher/member/join/observe.h"
 
 static struct fake_world fake;

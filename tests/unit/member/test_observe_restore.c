@@ -12,9 +12,9 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/launcher/trial_protocol.h"
-#include "usher/volume/snapshot_file.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/restore/restore.h"
+#include "usher/volume/snapshot_file.h"
 
 #define REQUEST_ID "0123456789abcdef0123456789abcdef"
 

@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "member/join/join_loop.h"
 #include "scratch.h"
 #include "usher/member/join/apply.h"
-#include "member/join/join_loop.h"
 #include "usher/util/text_file.h"
 
 static struct fake_world fake;

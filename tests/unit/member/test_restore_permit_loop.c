@@ -12,12 +12,12 @@
 
 #include "fake_world.h"
 #include "join_bench.h"
-#include "scratch.h"
-#include "usher/launcher/trial_protocol.h"
-#include "usher/volume/data_dir.h"
 #include "member/join/join_loop.h"
+#include "scratch.h"
 #include "usher/client/kube/kube_record.h"
+#include "usher/launcher/trial_protocol.h"
 #include "usher/record/record_json.h"
+#include "usher/volume/data_dir.h"
 
 static const uint64_t OLD = 0xbeb09e27c6e55810, OLD_MEMBER = 0x50ac13cdac01f4c9; /* of scratch_lay_member() */
 

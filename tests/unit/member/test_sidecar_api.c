@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "member/join/join_loop.h"
 #include "scratch.h"
 #include "usher/member/join/apply.h"
-#include "member/join/join_loop.h"
 #include "usher/member/join/observe.h"
 
 #define WAL "3.6.14-acf257b6c52729d5-ead16bca26c8cc6c.wal"

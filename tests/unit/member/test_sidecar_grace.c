@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "usher/member/tasks/grace.h"
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/member/tasks/grace.h"
 
 enum { ITERATION_MS = 100 };
 

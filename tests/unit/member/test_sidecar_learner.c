@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
-#include "scratch.h"
 #include "member/tasks/rules/reached.h"
+#include "scratch.h"
 
 enum {
     OURS = 2,

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "member/tasks/leave.h"
 #include "fake_world.h"
+#include "member/tasks/leave.h"
 #include "scratch.h"
 
 static struct fake_world fake;

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "member/tasks/leave.h"
 #include "fake_world.h"
 #include "log_bench.h"
+#include "member/tasks/leave.h"
 #include "scratch.h"
 
 enum { DEAD = 2 };

@@ -11,8 +11,8 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/volume/state_file.h"
 #include "usher/member/join/plan.h"
+#include "usher/volume/state_file.h"
 
 #define NONCE "00112233445566778899aabbccddeeff"
 

@@ -12,12 +12,12 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "member/join/join_loop.h"
 #include "scratch.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/launcher/trial_protocol.h"
-#include "usher/volume/snapshot_file.h"
-#include "member/join/join_loop.h"
 #include "usher/member/join/plan.h"
+#include "usher/volume/snapshot_file.h"
 
 #define ID "0123456789abcdef0123456789abcdef"
 

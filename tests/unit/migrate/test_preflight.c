@@ -12,8 +12,8 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
-#include "scratch.h"
 #include "migrate/preflight.h"
+#include "scratch.h"
 
 static struct fake_world fake;
 static struct preflight *preflight;

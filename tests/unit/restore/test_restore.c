@@ -14,12 +14,12 @@
 
 #include "bolt_bench.h"
 #include "fake_world.h"
+#include "member/join/join_loop.h"
 #include "scratch.h"
 #include "usher/launcher/trial_protocol.h"
+#include "usher/member/join/plan.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/wal_header.h"
-#include "member/join/join_loop.h"
-#include "usher/member/join/plan.h"
 
 static struct fake_world fake;
 static struct usher usher;

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "restore_scene.h"
 #include "restore/rules/restore_decision.h"
+#include "restore_scene.h"
 
 enum { EAST = 3, AGENTS = 4 }; /* pod-0 to pod-2, and a member at another site */
 

@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "stubs/stub_world.h"
-#include "restore_scene.h"
 #include "restore/rules/restore_decision.h"
+#include "restore_scene.h"
+#include "stubs/stub_world.h"
 
 static struct bench *bench;
 static struct restore_progress progress;

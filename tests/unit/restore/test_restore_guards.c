@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "restore_scene.h"
 #include "restore/rules/restore_decision.h"
+#include "restore_scene.h"
 
 static struct bench *bench;
 static struct restore_facts facts;

@@ -9,10 +9,10 @@
 #include <cmocka.h>
 
 #include "usher/server/leave_request.h"
-#include "usher/util/listen_address.h"
 #include "usher/status/probe_verdict.h"
 #include "usher/status/published_status.h"
 #include "usher/util/deadline.h"
+#include "usher/util/listen_address.h"
 
 static void listen_addresses_are_parsed(void **state)
 {

@@ -10,8 +10,8 @@
 
 #include "fake_world.h"
 #include "scratch.h"
-#include "usher/status/probe_verdict.h"
 #include "sidecar/publish.h"
+#include "usher/status/probe_verdict.h"
 
 enum { ITERATIONS = 12 };
 

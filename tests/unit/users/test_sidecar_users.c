@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "stubs/auth_store.h"
 #include "fake_world.h"
 #include "scratch.h"
+#include "stubs/auth_store.h"
 
 #define OUR_ROLE "etcd-usher/ours/app"
 #define OTHER_ROLE "etcd-usher/other/app"

@@ -11,8 +11,8 @@
 #include <cmocka.h>
 
 #include "scratch.h"
-#include "usher/volume/state_file.h"
 #include "usher/record/record_json.h"
+#include "usher/volume/state_file.h"
 
 enum { FILE_BYTES = 4096 };
 static const uint64_t cluster = 0x31a8285173c164f2, bootstrapper = 0x46c5ec7796cb4e7a, joiner = 0xf1ebfb0421c180c2;

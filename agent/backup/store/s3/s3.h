@@ -1,8 +1,8 @@
 /* Reads, writes and lists snapshots in an S3 bucket. Every function retries transient failures. */
 #pragma once
 
-#include "s3_call.h"
 #include "backup/store/store_parts.h"
+#include "s3_call.h"
 
 /* The largest single PUT: 5 GiB at AWS, 5 MiB less at Cloudflare R2. */
 #define S3_SINGLE_BYTES ((uint64_t)(5 * 1024 - 5) * 1024 * 1024)

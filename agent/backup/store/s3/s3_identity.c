@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "s3_call.h"
 #include "backup/store/store_parts.h"
+#include "s3_call.h"
 #include "usher/util/typed_text.h"
 #include "usher/util/utc_time.h"
 

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "s3_call.h"
 #include "backup/store/store_parts.h"
+#include "s3_call.h"
 #include "usher/net/url.h"
 #include "usher/util/typed_text.h"
 

@@ -3,8 +3,8 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "s3_call.h"
 #include "backup/store/store_parts.h"
+#include "s3_call.h"
 
 enum { TIMEOUTS_MAX = 2, SLICE_MS = 50 };
 

@@ -3,8 +3,8 @@
  * not published has no name, and two clusters often use the same pod names. */
 #pragma once
 
-#include "usher/compiler.h"
 #include "usher/cluster/member_list.h"
+#include "usher/compiler.h"
 
 /* Returns false and writes "" if the result does not fit, `ours` is not in the list, or a member has no peer URL or one
  * with a comma (etcd 3.4 to 3.7 accept that in a manual member add). */

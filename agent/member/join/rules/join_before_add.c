@@ -1,8 +1,8 @@
 /* Ordered checks before a member add. A pod that waits here is not in the member list yet, so it blocks no others. */
 #include "join_rows.h"
 #include "usher/cluster/cluster_view.h"
-#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/cluster/quorum.h"
+#include "usher/member/tasks/rules/member_owner.h"
 
 typedef bool objection(const struct join_facts *facts, struct join_decision *out);
 

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "join_rows.h"
-#include "usher/cluster/record_restore.h"
 #include "usher/cluster/quorum.h"
+#include "usher/cluster/record_restore.h"
 
 static struct our_entry entry_of(const struct join_facts *facts, const struct member *member, bool is_in_record)
 {

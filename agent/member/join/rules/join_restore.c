@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "join_rows.h"
+#include "usher/cluster/quorum.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/member/restore/rules/restore_objection.h"
-#include "usher/cluster/quorum.h"
 
 /* Our own poll intervals. The bootstrap member's adds to the time in which no client is served. */
 enum { RESTORE_AGAIN_MS = 500, BOOTSTRAP_MEMBER_AGAIN_MS = 100 };

@@ -8,10 +8,10 @@
  * hand. */
 #pragma once
 
-#include "usher/compiler.h"
-#include "usher/cluster/url_holder.h"
-#include "usher/reasons/reason.h"
 #include "usher/cluster/quorum.h"
+#include "usher/cluster/url_holder.h"
+#include "usher/compiler.h"
+#include "usher/reasons/reason.h"
 
 struct url_facts {
     const struct cluster_view *view; /* from a linearizable read in this iteration */

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "usher/cluster/alarms.h"
-#include "usher/reasons/reason.h"
 #include "usher/member/tasks/rules/cluster_facts.h"
+#include "usher/reasons/reason.h"
 
 enum admin_action {
     ADMIN_UNKNOWN = 0, /* no action */

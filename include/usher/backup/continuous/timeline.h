@@ -4,9 +4,9 @@
 #pragma once
 
 #include "usher/backup/rules/timeline_plan.h"
-#include "usher/volume/change.h"
 #include "usher/backup/store/store.h"
 #include "usher/util/utc_time.h"
+#include "usher/volume/change.h"
 
 /* The names of this many segments take 20 MB. At one segment in 10 s, they cover 60 days. */
 enum { TIMELINE_SEGMENTS_MAX = 512 * 1024 };

@@ -10,9 +10,9 @@
 #include <stdio.h>
 
 #include "usher/backup/rules/snapshot_series.h"
+#include "usher/backup/store/location.h"
 #include "usher/reasons/reason.h"
 #include "usher/settings/settings.h"
-#include "usher/backup/store/location.h"
 #include "usher/util/deadline.h"
 
 enum { STORE_SILENCE_MS = 60 * 1000, STORE_SUM_BYTES = 32 };

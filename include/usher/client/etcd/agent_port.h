@@ -1,9 +1,9 @@
 /* Queries /status of the agents that run beside other members: whether one exists, and the state of its volume. */
 #pragma once
 
+#include "usher/client/etcd/etcd_client.h"
 #include "usher/cluster/agent_report.h"
 #include "usher/member/restore/rules/rescue_decision.h"
-#include "usher/client/etcd/etcd_client.h"
 
 /* Builds the status URL of a member's agent: "https://etcd-1.etcd:2379" -> "http://etcd-1.etcd:2383/status?own".
  * Returns false if `member_url` has no port, or `port` is 0. */

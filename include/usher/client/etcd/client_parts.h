@@ -3,9 +3,9 @@
 
 #include <jansson.h>
 
-#include "usher/reasons/reason.h"
 #include "usher/client/etcd/etcd_client.h"
 #include "usher/client/etcd/etcd_wire.h"
+#include "usher/reasons/reason.h"
 
 enum { COMMAND_LOGIN_MS = 10 * 1000 }; /* how long an admin command waits for a login */
 
@@ -60,8 +60,8 @@ void etcd_client_token_refused(struct etcd_client *client, const char *address);
  * may never accept tokens that other members issue. */
 void etcd_client_voter_refused(struct etcd_client *client, const char *address);
 bool etcd_client_has_user(const struct etcd_client *client, const char *address);
-/* The body of a login or a password change, with that form of the password (usher/volume/password.h). The caller cleanses
- * and frees it. Returns NULL and sets `err` on failure. */
+/* The body of a login or a password change, with that form of the password (usher/volume/password.h). The caller
+ * cleanses and frees it. Returns NULL and sets `err` on failure. */
 char *etcd_credentials_body(const struct tls_settings *settings, size_t form, struct usher_error *err);
 /* etcd_client_basic() writes the Authorization header value for the v2 API; the caller cleanses it. It returns false if
  * no user is configured, or the password cannot be read. */

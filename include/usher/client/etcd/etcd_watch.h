@@ -4,8 +4,8 @@
  * for the member: 0.3 s of CPU for 10,000 revisions, but 10 s for 100,000, during which it delays writes. */
 #pragma once
 
-#include "usher/volume/field_stream.h"
 #include "usher/client/etcd/etcd_client.h"
+#include "usher/volume/field_stream.h"
 
 /* The callbacks must not use the watching client, and the watch is not read while they run. */
 struct watch_request {

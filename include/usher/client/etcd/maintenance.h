@@ -1,10 +1,10 @@
 /* Implements struct maintenance_api: snapshot, key hash, compaction, defragmentation and authentication. */
 #pragma once
 
-#include "usher/volume/snapshot_checksum.h"
 #include "usher/client/etcd/etcd_client.h"
 #include "usher/io/world.h"
 #include "usher/util/bounded_text.h"
+#include "usher/volume/snapshot_checksum.h"
 
 /* When to abort a snapshot. `silence_ms`: abort if no data arrives for this long, regardless of the deadline. `is_over`
  * is called a few times a second, and aborts by returning true; it may be NULL. */

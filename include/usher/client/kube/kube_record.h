@@ -4,8 +4,8 @@
  * data is cleared. The chart creates the ConfigMap: a missing one is an error, never an empty record. */
 #pragma once
 
-#include "usher/cluster/set_record.h"
 #include "usher/client/kube/kube_client.h"
+#include "usher/cluster/set_record.h"
 
 struct kube_record {
     struct kube_client *client; /* borrowed */

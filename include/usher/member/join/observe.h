@@ -3,10 +3,10 @@
  * if there is data without the left mark (I10). */
 #pragma once
 
-#include "usher/member/tasks/rules/peer_connectivity.h"
 #include "usher/cluster/quorum.h"
 #include "usher/io/world.h"
 #include "usher/member/survey.h"
+#include "usher/member/tasks/rules/peer_connectivity.h"
 #include "usher/member/usher.h"
 
 enum {

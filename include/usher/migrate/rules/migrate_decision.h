@@ -3,8 +3,8 @@
  * members of one set. A rollback is the same migration with source and target exchanged. */
 #pragma once
 
-#include "usher/cluster/set_record.h"
 #include "usher/admin/rules/admin_decision.h"
+#include "usher/cluster/set_record.h"
 #include "usher/member/tasks/rules/cluster_facts.h"
 
 /* The StatefulSet of one site; -1 = unknown. */

@@ -9,9 +9,9 @@
 #include "usher/cluster/certificate_times.h"
 #include "usher/cluster/member_settings.h"
 #include "usher/cluster/probe_result.h"
-#include "usher/member/join/rules/join_decision.h"
-#include "usher/cluster/volume_latency.h"
 #include "usher/cluster/quorum.h"
+#include "usher/cluster/volume_latency.h"
+#include "usher/member/join/rules/join_decision.h"
 
 enum {
     FINDINGS_MAX = 64,

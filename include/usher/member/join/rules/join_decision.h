@@ -6,9 +6,9 @@
 #pragma once
 
 #include "usher/cluster/data_health.h"
+#include "usher/cluster/join_facts.h"
 #include "usher/cluster/set_record.h"
 #include "usher/cluster/version.h"
-#include "usher/cluster/join_facts.h"
 #include "usher/reasons/reason.h"
 
 enum join_action {

@@ -3,10 +3,10 @@
  * so the volume with the highest applied index has all that the others have. An unreported volume may have more. */
 #pragma once
 
+#include "usher/admin/rules/admin_decision.h"
 #include "usher/cluster/agent_report.h"
 #include "usher/cluster/set_record.h"
 #include "usher/cluster/version.h"
-#include "usher/admin/rules/admin_decision.h"
 
 /* What decides whether a member can follow a restore, or bootstrap it. Zeroed = nothing is reported. */
 struct member_abilities {

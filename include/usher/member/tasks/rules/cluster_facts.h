@@ -2,8 +2,8 @@
  * the decisions about leaving, leadership transfer, snapshots, defragmentation and the admin commands. */
 #pragma once
 
-#include "usher/member/tasks/rules/member_owner.h"
 #include "usher/cluster/quorum.h"
+#include "usher/member/tasks/rules/member_owner.h"
 
 enum { LEADER_PREFERENCES_MAX = 16, CAUGHT_UP_ENTRIES = 1000 };
 

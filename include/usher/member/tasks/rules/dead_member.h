@@ -4,10 +4,10 @@
 #pragma once
 
 #include "usher/cluster/api_facts.h"
-#include "usher/cluster/set_record.h"
 #include "usher/cluster/join_facts.h"
-#include "usher/reasons/reason.h"
 #include "usher/cluster/quorum.h"
+#include "usher/cluster/set_record.h"
+#include "usher/reasons/reason.h"
 
 /* A longer gap between two rounds restarts the timer, because the member may have been up in between. It depends
  * on our own rounds, and covers three of the longest (ROUND_MOST_MS in dead.c). */
