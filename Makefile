@@ -406,7 +406,7 @@ bench: ## compare speed and memory with alternative tools
 	@$(PYTHON) tests/bench/run.py $(BENCH)
 
 ##@ Lint and analysis
-lint: ## compilers with -Werror, static analyzers, purity of core, layering, hardening, spelling
+lint: ## compilers with -Werror, static analyzers, purity of the rules, layering, hardening, spelling
 	@tests/tools/deps build test lint
 	-@$(MAKE) -j2 all
 	@tests/lint/run

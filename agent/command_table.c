@@ -1,8 +1,20 @@
 /* Every command: its names, its function and its --help. settings_help.c has the flags' texts. */
 #include <string.h>
 
-#include "usher/admin/admin.h"
-#include "usher/cli/commands.h"
+#include "command_table.h"
+#include "usher/admin/entry_points.h"
+#include "usher/backup/entry_points.h"
+#include "usher/explain/entry_points.h"
+#include "usher/history/entry_points.h"
+#include "usher/import/entry_points.h"
+#include "usher/maintain/entry_points.h"
+#include "usher/member/entry_points.h"
+#include "usher/migrate/entry_points.h"
+#include "usher/restore/entry_points.h"
+#include "usher/secrets/entry_points.h"
+#include "usher/server/entry_points.h"
+#include "usher/sidecar/entry_points.h"
+#include "usher/users/entry_points.h"
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
                   backup[] = "backup and recovery commands",
@@ -329,6 +341,7 @@ const struct command command_table[] = {
     {.name = "migrate",
      .alias = "move",
      .run = command_admin,
+     .admin = &admin_migrate_ops,
      .group = internal,
      .summary = "print the next step of a migration between two StatefulSets",
      .description =

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/admin/entry_points.h"
 #include "usher/cluster/record_owner.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"

@@ -1,13 +1,14 @@
-/* The entry points of the admin commands, such as `etcd-usher transfer-leader`. Their logic is in agent/operate/. */
+/* The entry point of all admin commands: connects the command's `struct admin_ops` to etcd and the terminal. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/backup/store/store.h"
-#include "usher/cli/commands.h"
-#include "usher/migrate/migrate.h"
+#include "usher/admin/admin.h"
+#include "usher/admin/entry_points.h"
+#include "usher/backup/entry_points.h"
+#include "usher/cli/command.h"
 #include "usher/world/real_world.h"
 
 struct parts {
@@ -38,17 +39,7 @@ static bool confirm(void *self, const char *question)
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
 }
 
-/* The key comes first on standard input, before a snapshot, S3 credentials or the answer to a question. */
-static bool read_key_input(const struct settings *settings, const struct world *world, struct usher_error *err)
-{
-    const struct store_limits limits = {
-        .deadline = deadline_never(), .is_over = world->clock.is_stopping, .self = world->self};
-
-    return store_read_key_input(settings->encoding.key_file, &limits, err);
-}
-
-/* A NULL `kind` prints the next step of a migration, which the caller of the command carries out. */
-static enum usher_exit run(struct parts *parts, const struct settings *settings, const struct admin_ops *kind,
+static enum usher_exit run(struct parts *parts, const struct settings *settings, const struct admin_ops *ops,
                            struct usher_error *err)
 {
     enum usher_exit result = USHER_EXIT_FAILED;
@@ -61,8 +52,8 @@ static enum usher_exit run(struct parts *parts, const struct settings *settings,
         parts->admin.print = print_line;
         parts->admin.callback_self = &parts->real.world;
         parts->admin.confirm = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
-        if (read_key_input(settings, &parts->real.world, err))
-            result = kind != NULL ? admin_run(&parts->admin, kind, err) : migrate_next(&parts->admin, err);
+        if (ops->read_input == NULL || ops->read_input(&parts->admin, err))
+            result = admin_run(&parts->admin, ops, err);
         real_world_done(&parts->real);
     }
     wake_free(wake);

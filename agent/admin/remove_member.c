@@ -2,6 +2,7 @@
 
 #include "admin/rules/remove_member_decision.h"
 #include "usher/admin/admin.h"
+#include "usher/admin/entry_points.h"
 #include "usher/member/join/observe.h"
 #include "usher/util/bounded_text.h"
 

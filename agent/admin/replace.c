@@ -4,6 +4,7 @@
 
 #include "admin/rules/remove_member_decision.h"
 #include "admin/rules/replace_decision.h"
+#include "usher/admin/entry_points.h"
 #include "usher/admin/maintenance_lock.h"
 #include "usher/member/join/observe.h"
 #include "usher/util/json_fields.h"

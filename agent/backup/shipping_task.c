@@ -5,7 +5,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/backup/rules/schedule_decision.h"
+#include "backup/rules/schedule_decision.h"
+#include "usher/backup/entry_points.h"
 #include "usher/backup/rules/shipping_decision.h"
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"

@@ -3,7 +3,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/backup/rules/schedule_decision.h"
+#include "backup/rules/schedule_decision.h"
+#include "usher/backup/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/survey.h"

@@ -1,4 +1,4 @@
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -2,8 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 #include "usher/util/build_commit.h"
+#include "usher/version.h"
 
 static void print_lines(FILE *to, const char *lines, const char *first_prefix, const char *prefix)
 {

@@ -5,7 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
+#include "usher/explain/entry_points.h"
 #include "usher/member/join/facts_json.h"
 #include "usher/member/messages/message.h"
 #include "usher/migrate/rules/preflight_findings.h"

@@ -10,6 +10,8 @@
 #include "usher/backup/continuous/timeline.h"
 #include "usher/backup/fold/snapshot_history.h"
 #include "usher/backup/rules/snapshot_decision.h"
+#include "usher/backup/snapshot/snapshot_location.h"
+#include "usher/history/entry_points.h"
 #include "usher/util/atomic_file.h"
 #include "usher/util/key_text.h"
 
@@ -214,4 +216,4 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     return USHER_EXIT_DONE;
 }
 
-const struct admin_ops admin_changes_ops = {.run = run};
+const struct admin_ops admin_changes_ops = {.read_input = snapshot_read_key, .run = run};

@@ -6,6 +6,8 @@
 
 #include "history_source.h"
 #include "undelete_parts.h"
+#include "usher/backup/snapshot/snapshot_location.h"
+#include "usher/history/entry_points.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/key_text.h"
 
@@ -218,4 +220,4 @@ static enum usher_exit run_command(struct admin_command *admin, struct usher_err
     return result;
 }
 
-const struct admin_ops admin_undelete_ops = {.run = run_command};
+const struct admin_ops admin_undelete_ops = {.read_input = snapshot_read_key, .run = run_command};

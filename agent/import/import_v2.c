@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "import_parts.h"
+#include "usher/import/entry_points.h"
 
 /* Each pass reads all v2 keys, so the pauses limit passes to a quarter of the time under constant writes. */
 enum { PAUSE_MS = 1000, PAUSE_TIMES = 3, REPORT_EVERY_MS = 60 * 1000 };

@@ -3,7 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "usher/maintain/rules/defrag_schedule_decision.h"
+#include "maintain/rules/defrag_schedule_decision.h"
+#include "usher/maintain/entry_points.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/bounded_text.h"
 

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
+#include "usher/maintain/entry_points.h"
 #include "usher/server/control.h"
 #include "usher/util/json_fields.h"
 #include "usher/volume/data_dir.h"

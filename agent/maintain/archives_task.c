@@ -2,6 +2,7 @@
  * changes (one was created or deleted), and at a long interval in case files in them were deleted by hand. */
 #include <sys/stat.h>
 
+#include "usher/maintain/entry_points.h"
 #include "usher/member/tasks/task.h"
 #include "usher/volume/data_dir.h"
 

@@ -3,13 +3,10 @@
  *
  * Also warns once etcd serves a peer certificate that it does not trust itself. It reads its certificate for each
  * connection, but its CAs only at startup. So after a change of the CA, only the open connections keep working. */
-#include "usher/maintain/certificates_task.h"
-
-#include <sys/stat.h>
 #include <time.h>
 
-#include "usher/launcher/trial_protocol.h"
-#include "usher/member/join/plan.h"
+#include "usher/maintain/entry_points.h"
+#include "usher/member/tasks/peer_certificate.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/certificate.h"
 #include "usher/util/text_file.h"
@@ -105,34 +102,12 @@ static bool read_served(struct certificates_memory *memory, const struct usher *
     return chain.until_s != 0;
 }
 
-/* Returns the path of the launcher's copy of the peer CAs that etcd loaded, or NULL if there is none. */
-static const char *loaded_peer_ca(const struct settings *settings, char path[PLAN_PATH_BYTES])
-{
-    struct stat entry;
-
-    return stat(plan_dir_path(settings, ETCD_PEER_CA_FILE, path), &entry) == 0 && entry.st_size > 0 ? path : NULL;
-}
-
-enum tri certificates_distrust_own(const struct iteration *iteration)
-{
-    const struct usher *usher = iteration->usher;
-    const struct url_list *urls = &usher->settings->join.peer_urls;
-    char path[PLAN_PATH_BYTES];
-    const char *peer_ca = loaded_peer_ca(usher->settings, path);
-    struct certificate_times chain;
-
-    if (peer_ca == NULL || urls->count == 0 || !iteration->own.answered)
-        return TRI_UNKNOWN;
-    chain = usher->world->network.read_certificate(usher->world->self, urls->url[0], peer_ca, deadline_in_ms(ASK_MS));
-    return chain.until_s == 0 ? TRI_UNKNOWN : chain.is_untrusted ? TRI_YES : TRI_NO;
-}
-
 static void read_chains(struct certificates_memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     const struct settings *settings = usher->settings;
     char path[PLAN_PATH_BYTES];
-    const char *peer_ca = loaded_peer_ca(settings, path);
+    const char *peer_ca = peer_certificate_loaded_ca(settings, path);
 
     memory->chains[KIND_AGENT] = certificate_read_chain(settings->tls.cert, settings->tls.cacert);
     if (iteration->own.port_accepts == TRI_NO)

@@ -5,6 +5,7 @@
 
 #include "maintain/rules/defrag_decision.h"
 #include "usher/admin/maintenance_lock.h"
+#include "usher/maintain/entry_points.h"
 #include "usher/member/survey.h"
 #include "usher/util/json_fields.h"
 

@@ -3,7 +3,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "usher/maintain/rules/defrag_schedule_decision.h"
+#include "maintain/rules/defrag_schedule_decision.h"
+#include "usher/maintain/entry_points.h"
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/log.h"

@@ -1,16 +1,13 @@
 /* Judges the local member's disk, collects the other agents' verdicts, and moves the leadership off a slow disk. A
  * cluster without writes has nothing to measure, and costs no request. */
-#include "usher/maintain/disk_task.h"
-
-#include <stdio.h>
-#include <string.h>
-
 #include "maintain/rules/leader_site_decision.h"
 #include "usher/cluster/disk_verdict.h"
+#include "usher/maintain/entry_points.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/tasks/own_disk.h"
 #include "usher/member/tasks/task.h"
 
-enum { READ_MS = 500, SURVEY_EVERY_MS = 2 * DISK_WINDOW_MS, TRANSFER_MS = 3000, LATENCY_BYTES = 96 };
+enum { SURVEY_EVERY_MS = 2 * DISK_WINDOW_MS, TRANSFER_MS = 3000 };
 /* A leader that stalls causes one last entry. Its agent needs two windows and two election timeouts to report that. */
 enum { SURVEY_AFTER_WRITE_MS = 3 * SURVEY_EVERY_MS, SURVEY_AFTER_ELECTIONS = 2 };
 
@@ -25,40 +22,6 @@ struct disk_memory {
     enum disk_state reported;
     struct message warning;
 };
-
-static struct disk_counters read_counters(const struct iteration *iteration)
-{
-    const struct world *world = iteration->usher->world;
-    struct disk_counters counters = {0};
-
-    if (iteration->own.port_accepts != TRI_NO)
-        world->etcd.read_disk_counters(world->self, iteration->usher->settings->local_endpoint, deadline_in_ms(READ_MS),
-                                       &counters);
-    return member_id_equals(counters.member, iteration->id) ? counters : (struct disk_counters){0};
-}
-
-static void read_reports(const struct iteration *iteration, struct agent_report out[MEMBERS_MAX])
-{
-    const struct world *world = iteration->usher->world;
-    const struct member_list *list = &iteration->usher->view.list;
-
-    memset(out, 0, list->count * sizeof *out);
-    if (iteration_has_member_list(iteration) && list->count > 1)
-        survey_agents(world, list, deadline_in_ms(READ_MS), out);
-}
-
-static void describe_slow(struct message *message, const struct disk_report *disk, int64_t others_us)
-{
-    char commit[LATENCY_BYTES] = "", others[LATENCY_BYTES] = "";
-
-    if (disk->commit_us > 0)
-        snprintf(commit, sizeof commit, ", and a database commit %.1f ms", (double)disk->commit_us / 1000);
-    if (others_us > 0)
-        snprintf(others, sizeof others, "; an fsync of the other voters takes at most %.1f ms",
-                 (double)others_us / 1000);
-    message_set_reason(message, REASON_DISK_SLOW);
-    message_seen(message, "on average a WAL fsync takes %.1f ms%s%s", (double)disk->fsync_us / 1000, commit, others);
-}
 
 static void describe_stalled(struct message *message, const struct disk_watch *watch, int64_t now_ms)
 {
@@ -76,7 +39,7 @@ static void report_verdict(struct disk_memory *memory, const struct iteration *i
 
     message_clear(&memory->warning);
     if (state == DISK_SLOW)
-        describe_slow(&memory->warning, &memory->watch.report, memory->others_fsync_us);
+        disk_describe_slow(&memory->warning, &memory->watch.report, memory->others_fsync_us);
     if (state == DISK_STALLED)
         describe_stalled(&memory->warning, &memory->watch, memory->watch.last_at_ms);
     memory->reported = state;
@@ -118,7 +81,7 @@ static bool judge_own(struct disk_memory *memory, const struct iteration *iterat
         return false;
     facts.now_ms = now_ms;
     facts.election_timeout_ms = observe_election_timeout_ms(iteration->usher);
-    facts.counters = read_counters(iteration);
+    facts.counters = disk_read_counters(iteration, deadline_in_ms(DISK_READ_MS));
     if (has_written) {
         memory->raft_index = raft_index;
         memory->survey_until_ms = now_ms + SURVEY_AFTER_WRITE_MS + SURVEY_AFTER_ELECTIONS * facts.election_timeout_ms;
@@ -143,7 +106,7 @@ static void survey_others(struct disk_memory *memory, const struct iteration *it
     if ((now_ms >= memory->survey_until_ms && !knows_a_problem(&memory->others)) ||
         !iteration_is_due(iteration, &memory->survey_at_ms, SURVEY_EVERY_MS))
         return;
-    read_reports(iteration, reports);
+    disk_read_reports(iteration, deadline_in_ms(DISK_READ_MS), reports);
     memory->others = (struct member_disks){.read_at_ms = now_ms};
     memory->others_fsync_us = disk_slowest_other(list, reports, iteration->id);
     for (; memory->others.count < list->count; memory->others.count++) {
@@ -185,9 +148,9 @@ static void pass_leadership(struct disk_memory *memory, const struct iteration *
         now_ms < memory->try_at_ms)
         return;
     seen = iteration_poll_all(iteration);
-    if (iteration_now_ms(iteration) - now_ms >= READ_MS) /* a member is silent, although its agent is not */
+    if (iteration_now_ms(iteration) - now_ms >= DISK_READ_MS) /* a member is silent, although its agent is not */
         memory->try_at_ms = now_ms + SURVEY_AFTER_WRITE_MS;
-    read_reports(iteration, reports);
+    disk_read_reports(iteration, deadline_in_ms(DISK_READ_MS), reports);
     target = leader_disk_choose(&(struct leader_site_facts){.seen = &seen, .reports = reports}, &ours,
                                 usher->settings->wants_to_lead);
     if (!member_id_is_known(target))
@@ -212,7 +175,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
     disk_watch_expire(&memory->watch, now_ms);
     memory->published = own_report(memory, now_ms);
-    if (!has_read) /* not both in one iteration, since each can take READ_MS */
+    if (!has_read) /* not both in one iteration, since each can take DISK_READ_MS */
         survey_others(memory, iteration, now_ms);
     report_verdict(memory, iteration);
     if (has_read)
@@ -229,23 +192,3 @@ static void report(const void *own, struct report *out)
 }
 
 const struct sidecar_task task_disk = {run_iteration, report, sizeof(struct disk_memory)};
-
-/* A learner is promoted before a window has passed, so it is judged by what its start has written. */
-void disk_warn_before_promotion(const struct iteration *iteration)
-{
-    const struct disk_counters counters = read_counters(iteration);
-    const struct disk_report disk = disk_judge_since_start(&counters, 0);
-    struct agent_report reports[MEMBERS_MAX];
-    struct message message;
-    int64_t others_us;
-
-    if (disk.state != DISK_SLOW && disk.fsync_us < DISK_NOTABLE_US)
-        return;
-    read_reports(iteration, reports);
-    others_us = disk_slowest_other(&iteration->usher->view.list, reports, iteration->id);
-    if (disk_judge_since_start(&counters, others_us).state != DISK_SLOW)
-        return;
-    describe_slow(&message, &disk, others_us);
-    message_prepend(&message, "promoting this learner may slow down writes: ");
-    usher_warn(iteration->usher, REASON_DISK_SLOW, "DiskSlow", &message);
-}

@@ -1,6 +1,7 @@
 /* After a join, warns once if our etcd's flags differ from the other members', which etcd itself does not report. */
 #include <stdlib.h>
 
+#include "usher/maintain/entry_points.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/bounded_text.h"
 

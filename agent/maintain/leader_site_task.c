@@ -1,6 +1,7 @@
 /* --leader-side=ours: transfers the leadership back to the site where the clients are. Makes no requests while the
  * leader is in our site, or in another site with the same setting. */
 #include "maintain/rules/leader_site_decision.h"
+#include "usher/maintain/entry_points.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"
 

@@ -8,6 +8,7 @@
 #include "maintain/rules/verify_decision.h"
 #include "usher/admin/admin.h"
 #include "usher/cluster/version.h"
+#include "usher/maintain/entry_points.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 

@@ -1,5 +1,5 @@
 /* `etcd-usher migrate`: prints the next step, or all with --dry-run, for the kubectl plugin. It changes nothing. */
-#include "usher/migrate/migrate.h"
+#include "migrate.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -7,6 +7,7 @@
 
 #include "usher/cluster/quorum.h"
 #include "usher/member/join/observe.h"
+#include "usher/migrate/entry_points.h"
 #include "usher/util/json_fields.h"
 
 enum { PLAN_STEPS_MAX = 80, SITE_REPLICAS_MAX = 99 };
@@ -178,14 +179,14 @@ static void poll_logged_in(struct admin_command *admin)
     }
 }
 
-enum usher_exit migrate_next(struct admin_command *admin, struct usher_error *err)
+static enum usher_exit print_next(struct admin_command *admin, struct usher_error *err)
 {
     struct migrate_facts facts = {.observed = &admin->facts, .record = &admin->usher.record};
     struct migrate_decision decision;
     enum reason previous = REASON_UNKNOWN;
     bool reports_network = admin->settings->operand_count == 1 && strcmp(admin->settings->operands[0], "network") == 0;
 
-    if ((!reports_network && !parse_arguments(admin->settings, &facts, err)) || !admin_may_act(admin, err))
+    if (!reports_network && !parse_arguments(admin->settings, &facts, err))
         return err->exit;
     observe_record(&admin->usher);
     poll_logged_in(admin);
@@ -322,3 +323,5 @@ bool migrate_simulate(struct admin_command *admin, struct migrate_facts *facts, 
     }
     return false;
 }
+
+const struct admin_ops admin_migrate_ops = {.run = print_next};

@@ -4,7 +4,8 @@
 #include <unistd.h>
 
 #include "preflight.h"
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
+#include "usher/migrate/entry_points.h"
 #include "usher/world/real_world.h"
 
 struct parts {

@@ -9,6 +9,7 @@
 #include "usher/member/join/observe.h"
 #include "usher/member/restore/restore.h"
 #include "usher/member/restore/rules/rescue_decision.h"
+#include "usher/restore/entry_points.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 

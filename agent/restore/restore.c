@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include "restore_parts.h"
+#include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
+#include "usher/restore/entry_points.h"
 #include "usher/volume/snapshot_file.h"
 #include "usher/volume/volume_probe.h"
 
@@ -406,4 +408,4 @@ static enum usher_exit run_restore(struct admin_command *admin, struct usher_err
     return result;
 }
 
-const struct admin_ops admin_restore_ops = {.run = run_restore};
+const struct admin_ops admin_restore_ops = {.read_input = snapshot_read_key, .run = run_restore};

@@ -2,9 +2,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 #include "usher/member/join/question.h"
 #include "usher/server/control.h"
+#include "usher/server/entry_points.h"
 
 /* `etcd-usher leave`: asks the sidecar, over the control socket, to remove its member. */
 enum { LEAVE_SLACK_MS = 5000 };

@@ -9,8 +9,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 #include "usher/server/control.h"
+#include "usher/server/entry_points.h"
 #include "usher/status/status_formats.h"
 
 enum { STATUS_LIMIT_MS = 5000, POLL_WAIT_MS = 1800, RETRY_MS = 30, WATCH_EVERY_MS = 1000, TABLE_BYTES = 256 * 1024 };

@@ -4,7 +4,6 @@
 
 #include "settings_history.h"
 #include "settings_parse.h"
-#include "usher/backup/rules/schedule_decision.h"
 #include "usher/cluster/version.h"
 #include "usher/util/age_key.h"
 

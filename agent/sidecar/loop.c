@@ -4,9 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/backup/entry_points.h"
 #include "usher/cluster/record_owner.h"
+#include "usher/maintain/entry_points.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/tasks/grace.h"
+#include "usher/users/entry_points.h"
 #include "usher/util/log.h"
 #include "usher/volume/wal_header.h"
 

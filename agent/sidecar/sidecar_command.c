@@ -3,11 +3,13 @@
 #include <unistd.h>
 
 #include "publish.h"
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/tasks/sidecar.h"
 #include "usher/server/serve.h"
+#include "usher/sidecar/entry_points.h"
 #include "usher/util/footprint.h"
+#include "usher/version.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/wal_header.h"
 #include "usher/world/real_world.h"

@@ -3,6 +3,7 @@
 #include "users/rules/auth_decision.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/tasks/task.h"
+#include "usher/users/entry_points.h"
 
 enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
 

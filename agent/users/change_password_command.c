@@ -3,8 +3,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 #include "usher/client/etcd/maintenance.h"
+#include "usher/users/entry_points.h"
 
 /* A pod whose Secret is out of date has only the old password. etcd accepts it, which would look like success. */
 static bool has_previous(const struct tls_settings *tls, struct usher_error *err)

@@ -6,6 +6,7 @@
 #include "user_sync.h"
 #include "users/rules/auth_decision.h"
 #include "usher/member/tasks/task.h"
+#include "usher/users/entry_points.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/text_file.h"
 

@@ -13,7 +13,6 @@
 
 #include "data_paths.h"
 #include "usher/launcher/trial_protocol.h"
-#include "usher/member/restore/rules/restore_objection.h"
 #include "usher/util/text_file.h"
 #include "usher/volume/bolt_format.h"
 #include "usher/volume/data_health.h"

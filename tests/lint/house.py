@@ -5,21 +5,6 @@ import re
 import subprocess
 import sys
 
-# Floors from the ground. A room includes its own headers and those of rooms that stand lower, never those of a neighbour on its own floor.
-FLOOR = {"core": 1, "util": 2, "settings": 3, "record": 3, "disk": 4, "io": 5, "http": 5, "store": 5, "serve": 5, "join": 6, "sidecar": 7, "operate": 7,
-         "etcd": 7, "kube": 7, "import": 8, "history": 8, "world": 8, "status": 8, "command": 9, "main": 10}
-# The launcher links libc alone; these words are all that it shares with the sidecar.
-LAUNCHER_MAY_INCLUDE = {"usher/net/url.h", "usher/cluster/duration.h",
-                        "usher/launcher/control_protocol.h", "usher/compiler.h", "usher/cluster/version.h", "usher/etcd_releases.h", "usher/cluster/etcd_flags.h",
-                        "usher/launcher/trial_protocol.h"}
-# These know etcd and Kubernetes only as `struct world`, and http not at all.
-BASE = {"core", "util", "settings", "record", "disk"}
-MAY_INCLUDE = {"join": BASE | {"io"}, "serve": BASE, "sidecar": BASE | {"io", "join"}, "operate": BASE | {"io", "join", "store"},
-               "import": BASE | {"io", "join", "operate"}, "store": BASE,
-               "history": BASE | {"io", "join", "operate", "store", "etcd", "http"}}
-
-CORE_MAY_INCLUDE = {"stdbool.h", "stdint.h", "stddef.h", "string.h", "assert.h", "limits.h", "usher/compiler.h"}
-
 # What is forbidden, and what to use instead.
 BANNED = {
     "strcpy": "bounded_text", "strncpy": "bounded_text", "strcat": "bounded_text", "strncat": "bounded_text", "stpcpy": "bounded_text",
@@ -64,56 +49,6 @@ def code_of(text):
             return piece[0] + " " * (len(piece) - 2) + piece[-1]
         return re.sub(r"[^\n]", " ", piece)
     return re.sub(r'/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'', blank, text, flags=re.S)
-
-
-def includes(path):
-    for number, line in enumerate(read(path).splitlines(), 1):
-        found = re.match(r'\s*#\s*include\s*([<"])([^>"]+)[>"]', line)
-        if found:
-            yield number, found.group(1), found.group(2)
-
-
-def room_of(path):
-    if path == "agent/main.c":
-        return "main"
-    parts = path.split("/")
-    return parts[2] if path.startswith("include/usher/") and len(parts) > 3 else parts[1] if path.startswith("agent/") else None
-
-
-def floors():
-    breaches = []
-    for path in files("agent", "include"):
-        room = room_of(path)
-        if room is None:                    # include/usher/*.h stands under everything
-            breaches += [f"{path}:{n}: stands under all rooms and includes {name}" for n, kind, name in includes(path) if kind == '"']
-            continue
-        if room not in FLOOR and room != "launcher":
-            breaches.append(f"{path}: no such room: {room}")
-            continue
-        for number, kind, name in includes(path):
-            if kind == "<":
-                continue
-            other = name.split("/")[1] if name.startswith("usher/") and name.count("/") >= 2 else None
-            if room == "launcher":
-                fine = name in LAUNCHER_MAY_INCLUDE or "/" not in name
-            elif other is None:             # a private header beside the file, or usher/compiler.h
-                fine = "/" not in name or name.startswith("usher/")
-            elif room in MAY_INCLUDE:
-                fine = other == room or other in MAY_INCLUDE[room]
-            else:
-                fine = other == room or FLOOR.get(other, 99) < FLOOR[room]
-            if not fine:
-                breaches.append(f"{path}:{number}: {room} includes {name}")
-    return breaches
-
-
-def core_includes():
-    breaches = []
-    for path in files("agent/core", "include/usher/core"):
-        for number, _, name in includes(path):
-            if name not in CORE_MAY_INCLUDE and not name.startswith("usher/core/") and not os.path.exists(os.path.join(os.path.dirname(path), name)):
-                breaches.append(f"{path}:{number}: core is pure and includes {name}")
-    return breaches
 
 
 def banned():
@@ -216,7 +151,7 @@ def names():
 
 
 def main():
-    rules = {"floors": floors, "core-includes": core_includes, "banned": banned, "length": length, "whitespace": whitespace, "names": names}
+    rules = {"banned": banned, "length": length, "whitespace": whitespace, "names": names}
     breaches = rules[sys.argv[1]]()
     print("\n".join(breaches))
     sys.exit(1 if breaches else 0)

@@ -301,7 +301,7 @@ def test_the_krew_manifest_describes_the_archive(shipped, tmp_path):
     for folder in ("first", "second"):
         subprocess.run([ROOT / "packaging/pack-plugin", shipped, tmp_path / folder], check=True, env={**os.environ, "RELEASE_URL": "https://example.org/v/"})
     manifest, (archive,) = (tmp_path / "first/usher.yaml").read_text(), (tmp_path / "first").glob("*.tar.gz")
-    version = re.search(r'USHER_VERSION "(.*)"', (ROOT / "include/usher/cli/commands.h").read_text())[1]
+    version = re.search(r'USHER_VERSION "(.*)"', (ROOT / "include/usher/version.h").read_text())[1]
     assert manifest == (tmp_path / "second/usher.yaml").read_text() and f"version: v{version}\n" in manifest
     assert f"uri: https://example.org/v/{archive.name}\n" in manifest and hashlib.sha256(archive.read_bytes()).hexdigest() in manifest
     with tarfile.open(archive) as files:

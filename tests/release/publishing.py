@@ -13,7 +13,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 IMAGES = ROOT / os.environ.get("RELEASE_IMAGES", "build/images")
-VERSION = re.search(r'USHER_VERSION "(.*)"', (ROOT / "include/usher/cli/commands.h").read_text(encoding="utf-8"))[1]
+VERSION = re.search(r'USHER_VERSION "(.*)"', (ROOT / "include/usher/version.h").read_text(encoding="utf-8"))[1]
 REPOSITORY = "Example-Owner/Usher-Fork"  # upper case is valid on GitHub, but not in a registry
 
 

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "restore.h"
+#include "usher/backup/entry_points.h"
+#include "usher/restore/entry_points.h"
 
 enum { COMMANDS_MAX = 24 };
 

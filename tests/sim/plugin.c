@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "restore.h"
+#include "usher/restore/entry_points.h"
 
 enum { POLL_MS = 100, POD_AGAIN_MS = 1000, ASK_TRIES = 4, FOLLOW_MS = 30 * 1000 };
 

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "defects.h"
+#include "usher/backup/entry_points.h"
 #include "usher/member/restore/rules/rescue_decision.h"
 #include "usher/record/record_json.h"
 

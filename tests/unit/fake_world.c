@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 
 static void hang(bool hangs, struct deadline deadline)
 {

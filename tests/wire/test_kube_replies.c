@@ -12,6 +12,7 @@
 
 #include "usher/client/kube/kube_objects.h"
 #include "usher/client/kube/kube_record.h"
+#include "usher/member/tasks/rules/leave_decision.h"
 
 #define DATA_DIR "/var/lib/etcd"
 

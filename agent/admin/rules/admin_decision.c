@@ -4,16 +4,6 @@
 
 #include "usher/cluster/version.h"
 
-struct admin_decision admin_decided(enum admin_action action, enum reason reason)
-{
-    return (struct admin_decision){.action = action, .reason = reason};
-}
-
-struct admin_decision admin_decided_for(enum admin_action action, enum reason reason, struct member_id target)
-{
-    return (struct admin_decision){.action = action, .reason = reason, .target = target};
-}
-
 bool admin_has_alarm(const struct cluster_view *view, enum alarm_type type)
 {
     for (size_t i = 0; i < view->endpoint_count; i++) {

@@ -10,6 +10,7 @@
 #include "backup/store/objects.h"
 #include "segment.h"
 #include "usher/admin/admin.h"
+#include "usher/backup/entry_points.h"
 #include "usher/backup/rules/shipping_decision.h"
 #include "usher/client/etcd/etcd_watch.h"
 #include "usher/util/json_fields.h"

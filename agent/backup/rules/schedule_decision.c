@@ -1,4 +1,4 @@
-#include "usher/backup/rules/schedule_decision.h"
+#include "schedule_decision.h"
 
 #include <string.h>
 
@@ -95,7 +95,7 @@ static int64_t head_start_ms(const struct cluster_facts *cluster, const struct m
 {
     if (!precedes_us(cluster, member))
         return 0;
-    if (snapshot_is_eligible(cluster, member))
+    if (cluster_has_sound_data(cluster, member))
         return part_of(every_ms);
     if (cluster->health.is_healthy[member - cluster->view->list.members] &&
         member_signs_in_view(cluster->view, member->id).response == RESPONSE_SERVES)
@@ -132,7 +132,7 @@ struct schedule_decision schedule_decide(const struct schedule_facts *facts)
     int64_t every_ms =
         facts->is_requested && REQUESTED_RETRY_MS < facts->every_ms ? REQUESTED_RETRY_MS : facts->every_ms;
 
-    if (ours == NULL || !snapshot_is_eligible(cluster, ours))
+    if (ours == NULL || !cluster_has_sound_data(cluster, ours))
         return wait_for(round_ms, round_ms, REASON_SCHEDULE_NOT_FIT);
     for (size_t i = 0; i < list->count; i++)
         begins_ms += facts->stores_elsewhere[i] ? 0 : head_start_ms(cluster, &list->members[i], round_ms);

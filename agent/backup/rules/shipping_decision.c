@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "usher/cluster/fnv1a.h"
-
 enum {
     SLOW_UPLOAD_MS = 5000, /* a healthy store takes less; a slower one only causes a second shipper */
     LATE_MS = 60 * 1000,   /* an operator's patience: a handover takes a few SHIPPING_TURN_MS */
@@ -15,11 +13,6 @@ enum {
 };
 
 static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
-
-uint64_t shipping_location_id(const char *snapshot_to)
-{
-    return fnv1a(FNV1A_INITIAL, snapshot_to, strlen(snapshot_to)) | 1;
-}
 
 /* A run extends whatever is restorable at or after its start. */
 static uint64_t reach(uint64_t restorable, const struct shipping_progress *run)

@@ -1,19 +1,5 @@
 #include "usher/backup/rules/snapshot_decision.h"
 
-static bool has_corrupt_alarm(const struct cluster_view *view)
-{
-    for (size_t i = 0; i < view->endpoint_count; i++)
-        if (view->endpoints[i].is_corrupt && !cluster_id_differs(view->endpoints[i].cluster, view->cluster))
-            return true;
-    return false;
-}
-
-static bool is_in_sync_voter(const struct cluster_facts *facts, const struct member *member)
-{
-    return !member->is_learner && facts->health.is_healthy[member - facts->view->list.members] &&
-           cluster_is_caught_up(facts, member->id);
-}
-
 static uint64_t applied(const struct cluster_facts *facts, const struct member *member)
 {
     const struct endpoint_view *endpoint = cluster_view_find_endpoint(facts->view, facts->cluster, member->id);
@@ -25,11 +11,6 @@ static bool is_better(const struct cluster_facts *facts, const struct member *a,
     if (member_id_equals(a->id, facts->leader) || member_id_equals(b->id, facts->leader))
         return member_id_equals(b->id, facts->leader);
     return applied(facts, a) > applied(facts, b);
-}
-
-bool snapshot_is_eligible(const struct cluster_facts *facts, const struct member *member)
-{
-    return is_in_sync_voter(facts, member) && !has_corrupt_alarm(facts->view);
 }
 
 bool snapshot_overrides_alarm(const struct snapshot_request *request)
@@ -48,7 +29,7 @@ static struct admin_decision choose(const struct cluster_facts *facts, const str
         if (member->is_learner || member_id_is_among(member->id, request->damaged, request->damaged_count))
             continue;
         has_candidate = true;
-        if (is_in_sync_voter(facts, member) && (best == NULL || is_better(facts, member, best)))
+        if (cluster_is_in_sync_voter(facts, member) && (best == NULL || is_better(facts, member, best)))
             best = member;
     }
     if (!has_candidate && request->damaged_count > 0)
@@ -63,7 +44,8 @@ struct admin_decision snapshot_decide(const struct cluster_facts *facts, const s
     struct member_id from = request->from;
     const struct member *member;
 
-    if (has_corrupt_alarm(facts->view) && !snapshot_overrides_alarm(request) && facts->view->live == LIVE_REACHABLE)
+    if (cluster_has_corrupt_alarm(facts->view) && !snapshot_overrides_alarm(request) &&
+        facts->view->live == LIVE_REACHABLE)
         return admin_decided(ADMIN_REFUSE, REASON_SNAPSHOT_CORRUPT);
     if (facts->view->live == LIVE_NO_QUORUM && objection.reason == REASON_ORDER_NO_QUORUM)
         return cluster_view_find_endpoint(facts->view, facts->cluster, from) != NULL
@@ -78,6 +60,6 @@ struct admin_decision snapshot_decide(const struct cluster_facts *facts, const s
         return admin_decided_for(ADMIN_REFUSE, REASON_ORDER_NO_SUCH_MEMBER, from);
     if (member->is_learner)
         return admin_decided_for(ADMIN_REFUSE, REASON_SNAPSHOT_LEARNER, from);
-    return is_in_sync_voter(facts, member) ? admin_decided_for(ADMIN_READ, REASON_SNAPSHOT_READ, from)
-                                           : admin_decided_for(ADMIN_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
+    return cluster_is_in_sync_voter(facts, member) ? admin_decided_for(ADMIN_READ, REASON_SNAPSHOT_READ, from)
+                                                   : admin_decided_for(ADMIN_WAIT, REASON_SNAPSHOT_NOT_FIT, from);
 }

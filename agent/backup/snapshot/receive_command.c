@@ -6,8 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "usher/backup/entry_points.h"
 #include "usher/backup/store/store.h"
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/util/age_key.h"
 

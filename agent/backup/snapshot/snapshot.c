@@ -7,6 +7,7 @@
 
 #include "snapshot_scheduled.h"
 #include "snapshot_target.h"
+#include "usher/backup/entry_points.h"
 #include "usher/backup/rules/shipping_decision.h"
 #include "usher/backup/rules/snapshot_decision.h"
 #include "usher/backup/snapshot/snapshot_location.h"
@@ -418,4 +419,4 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     return result;
 }
 
-const struct admin_ops admin_snapshot_ops = {.run = run};
+const struct admin_ops admin_snapshot_ops = {.read_input = snapshot_read_key, .run = run};

@@ -17,6 +17,13 @@
 #include "usher/util/utc_time.h"
 #include "usher/volume/snapshot_file.h"
 
+bool snapshot_read_key(const struct admin_command *admin, struct usher_error *err)
+{
+    const struct store_limits limits = snapshot_limits(admin, deadline_never());
+
+    return store_read_key_input(admin->settings->encoding.key_file, &limits, err);
+}
+
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
 {
     return store_open_argument(admin->settings->operands[0], admin->settings, out_store, err);

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "usher/backup/rules/schedule_decision.h"
+#include "backup/rules/schedule_decision.h"
 #include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/member/join/observe.h"
 

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "usher/backup/rules/shipping_decision.h"
 #include "usher/client/etcd/client_parts.h"
 #include "usher/cluster/plan_state.h"
 #include "usher/cluster/record_restore.h"

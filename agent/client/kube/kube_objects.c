@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/member/tasks/rules/member_owner.h"
+#include "usher/cluster/stateful_set.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/utc_time.h"
 

@@ -1,6 +1,4 @@
-#include "usher/maintain/rules/defrag_schedule_decision.h"
-
-#include "usher/backup/rules/snapshot_decision.h"
+#include "defrag_schedule_decision.h"
 
 /* Defragmentation is worthwhile if half of the file is free, or a fifth if the file is near the quota. */
 enum { EMPTY_PERCENT = 50, NEAR_QUOTA_PERCENT = 80, EMPTY_NEAR_QUOTA_PERCENT = 20 };
@@ -40,7 +38,7 @@ bool defrag_schedule_should_start(const struct defrag_schedule_facts *facts)
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
         const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, member->id);
-        if (endpoint == NULL || !snapshot_is_eligible(facts->cluster, member))
+        if (endpoint == NULL || !cluster_has_sound_data(facts->cluster, member))
             return false;
         is_any |= is_worthwhile(endpoint, facts->quota_bytes);
     }
@@ -77,7 +75,7 @@ static struct no_space_decision objection(const struct no_space_facts *facts)
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];
         const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, view->cluster, member->id);
-        if (endpoint == NULL || !snapshot_is_eligible(facts->cluster, member))
+        if (endpoint == NULL || !cluster_has_sound_data(facts->cluster, member))
             return decided(NO_SPACE_WAIT, REASON_ROOM_HELD_UP, member->id);
         if (facts->quota_bytes[i] <= 0 || endpoint->db_size_bytes <= 0 || endpoint->db_in_use_bytes <= 0)
             return decided(NO_SPACE_WAIT, REASON_ROOM_NOT_TOLD, member->id);

@@ -3,7 +3,8 @@
 #include <unistd.h>
 
 #include "join_loop.h"
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/plan.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/wal_header.h"

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/member/entry_points.h"
 #include "usher/member/tasks/rules/record_verdict.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/text_file.h"

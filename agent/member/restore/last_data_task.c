@@ -1,6 +1,7 @@
 /* After some time without a quorum, publishes in /status what our volume holds, so that `etcd-usher rescue` can choose
  * among the remaining volumes. etcd itself does not report that until it has had a quorum once. */
 #include "member/tasks/voters.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/tasks/task.h"
 #include "usher/volume/data_health.h"
 

@@ -7,6 +7,7 @@
 
 #include "member/join/launcher_link.h"
 #include "usher/cluster/record_restore.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"

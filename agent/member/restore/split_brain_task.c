@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/member/entry_points.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"
 

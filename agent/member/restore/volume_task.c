@@ -3,6 +3,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "usher/member/entry_points.h"
 #include "usher/member/tasks/task.h"
 #include "usher/volume/scratch.h"
 #include "usher/volume/snapshot_file.h"

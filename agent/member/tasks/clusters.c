@@ -1,6 +1,7 @@
 /* Warns that, without a set record, only its volume keeps a --bootstrap=once member from creating a second cluster. */
 #include <string.h>
 
+#include "usher/member/entry_points.h"
 #include "usher/member/tasks/task.h"
 
 struct clusters_memory {

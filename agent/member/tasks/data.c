@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "member/join/launcher_link.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/question.h"

@@ -3,10 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "member/tasks/rules/dead_member.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/iteration.h"
-#include "usher/member/tasks/rules/dead_member.h"
 #include "usher/member/tasks/rules/member_owner.h"
 #include "usher/member/tasks/task.h"
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "usher/member/entry_points.h"
 #include "usher/member/tasks/task.h"
 
 enum { STOP_RESERVE_MS = 3000, FINAL_EVALUATION_MS = 2000 };

@@ -1,6 +1,7 @@
 /* While our etcd is down, runs the join decision again if etcd never started or its member was removed. Otherwise etcd
  * restarts with its data, and needs no help. */
 #include "member/join/join_loop.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/tasks/task.h"
 
 enum { AGAIN_MS = 500 };

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/grace.h"

@@ -1,6 +1,7 @@
 /* Restarts a learner's etcd that has missed its own publish entry (member/tasks/rules/missed_publish_decision.h). */
 #include "member/join/launcher_link.h"
 #include "member/tasks/rules/missed_publish_decision.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"
 #include "usher/volume/data_dir.h"

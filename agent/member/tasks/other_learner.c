@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "member_poll.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/tasks/task.h"
 
 /* --- an unpromoted learner --- */

@@ -1,6 +1,7 @@
 /* Keeps our StatefulSet's UID in the set record. While the record is not known to be ours, this task replaces all
  * others except the join (loop.c): it reports that, and keeps the member from leaving. */
 #include "usher/cluster/record_owner.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/messages/message.h"
 #include "usher/member/tasks/task.h"

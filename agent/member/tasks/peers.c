@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/member/entry_points.h"
 #include "usher/member/join/rules/join_decision.h"
 #include "usher/member/restore/restore.h"
 #include "usher/member/tasks/rules/health_verdict.h"

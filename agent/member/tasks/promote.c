@@ -5,8 +5,9 @@
 
 #include "member/join/launcher_link.h"
 #include "member_poll.h"
-#include "usher/maintain/disk_task.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/survey.h"
+#include "usher/member/tasks/own_disk.h"
 #include "usher/member/tasks/task.h"
 #include "usher/volume/data_dir.h"
 

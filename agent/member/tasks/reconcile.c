@@ -8,6 +8,7 @@
 #include "usher/cluster/fnv1a.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/launcher/trial_protocol.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"

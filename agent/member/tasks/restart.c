@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "leave.h"
-#include "usher/maintain/certificates_task.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/grace.h"
+#include "usher/member/tasks/peer_certificate.h"
 #include "usher/member/tasks/rules/leave_decision.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/log.h"
@@ -261,7 +261,7 @@ static bool would_not_rejoin(struct restart_hold *hold, const struct iteration *
     enum tri is_untrusted = TRI_UNKNOWN;
 
     if (iteration_is_due(iteration, &hold->certificate_at_ms, CERTIFICATE_AGAIN_MS))
-        is_untrusted = certificates_distrust_own(iteration);
+        is_untrusted = peer_certificate_is_untrusted(iteration);
     if (is_untrusted != TRI_UNKNOWN)
         hold->would_not_rejoin = is_untrusted == TRI_YES;
     return hold->would_not_rejoin;

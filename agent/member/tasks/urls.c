@@ -3,6 +3,7 @@
 
 #include "member/tasks/rules/url_decision.h"
 #include "usher/cluster/etcd_timing.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"

@@ -1,4 +1,4 @@
-#include "usher/migrate/rules/migrate_decision.h"
+#include "migrate_decision.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* The framework for admin commands, which act on the whole cluster from any host that can reach it. A command polls the
- * members, decides one step, executes it, and polls again. Each command has a file in agent/operate/; the decisions are
- * in core/operate/. */
+ * members, decides one step, executes it, and polls again. Each command is a `struct admin_ops` in the directory of its
+ * feature. */
 #pragma once
 
 #include "usher/admin/rules/admin_decision.h"
@@ -45,6 +45,8 @@ struct admin_command {
 struct admin_ops {
     const char *done_prefix; /* printed before the final message; NULL = none */
     bool resolves_members;   /* its arguments name members, which are resolved in the first member list */
+    /* Reads standard input before anything else does. False: end with err. NULL = nothing to read. */
+    bool (*read_input)(const struct admin_command *admin, struct usher_error *err);
     /* Runs once on the first member list, before any change; may add targets. False: end with err. NULL = no check. */
     bool (*check)(struct admin_command *admin, struct usher_error *err);
     void (*observe)(struct admin_command *admin); /* reads further facts after each poll of the members; NULL = none */
@@ -132,16 +134,3 @@ void admin_print_json(const struct admin_command *admin, struct json_t *object);
 /* The same for `fields` together with "ok", "reason" and "message". The message of a failure is err's text. */
 void admin_print_result(const struct admin_command *admin, enum usher_exit exit, enum reason reason,
                         const struct usher_error *err, struct json_t *fields);
-
-extern const struct admin_ops admin_transfer_leader_ops; /* `etcd-usher transfer-leader [MEMBER]` */
-extern const struct admin_ops admin_remove_member_ops;   /* `etcd-usher remove-member MEMBER...` or `--other-side` */
-extern const struct admin_ops admin_replace_ops;         /* `etcd-usher replace POD` */
-extern const struct admin_ops admin_snapshot_ops;        /* `etcd-usher snapshot FILE [MEMBER]` */
-extern const struct admin_ops admin_ship_ops;            /* the sidecar's shipper (io/host_api.h) */
-extern const struct admin_ops admin_rescue_ops;          /* `etcd-usher rescue` */
-extern const struct admin_ops admin_restore_ops;         /* `etcd-usher restore [SNAPSHOT]` */
-extern const struct admin_ops admin_undelete_ops;        /* `etcd-usher undelete` */
-extern const struct admin_ops admin_changes_ops;         /* `etcd-usher changes` */
-extern const struct admin_ops admin_verify_ops;          /* `etcd-usher verify` */
-extern const struct admin_ops admin_import_v2_ops;       /* `etcd-usher import-v2` */
-extern const struct admin_ops admin_defrag_ops;          /* `etcd-usher defrag` */

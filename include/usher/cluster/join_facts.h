@@ -98,6 +98,9 @@ struct snapshot_file {
     enum tri has_auth;
 };
 
+/* etcd's restore tool preallocates one WAL segment, and etcd the next. */
+#define RESTORE_LOG_BYTES (2 * 64 * INT64_C(1000000))
+
 /* What etcd's image can restore a snapshot with. */
 enum restore_tool { RESTORE_TOOL_UNKNOWN = 0, RESTORE_TOOL_NONE, RESTORE_TOOL_ETCDCTL, RESTORE_TOOL_ETCDUTL };
 

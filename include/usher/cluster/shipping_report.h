@@ -19,3 +19,6 @@ struct shipping_report {
     bool can_ship;    /* it would take over */
     bool is_shipping; /* its shipper runs, and keeps up */
 };
+
+/* Identifies a backup location by its text. Never 0. */
+uint64_t shipping_location_id(const char *snapshot_to);

@@ -5,9 +5,8 @@
 #include "usher/cluster/agent_report.h"
 #include "usher/cluster/join_facts.h"
 #include "usher/cluster/other_cluster.h"
+#include "usher/cluster/volume_report.h"
 #include "usher/util/deadline.h"
-
-struct volume_report; /* member/restore/rules/rescue_decision.h */
 
 struct agents_api {
     /* Queries the agent next to each client URL, in parallel, whether or not its etcd runs. */

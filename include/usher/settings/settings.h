@@ -7,9 +7,7 @@
 #include <stdio.h>
 
 #include "usher/cluster/join_facts.h"
-#include "usher/maintain/rules/defrag_schedule_decision.h"
-#include "usher/member/tasks/rules/dead_member.h"
-#include "usher/member/tasks/rules/leave_decision.h"
+#include "usher/cluster/policies.h"
 #include "usher/util/error.h"
 #include "usher/util/log.h"
 

@@ -3,7 +3,7 @@
 
 #include <openssl/types.h>
 
-#include "usher/migrate/rules/preflight_findings.h"
+#include "usher/cluster/certificate_times.h"
 #include "usher/util/error.h"
 
 enum { CERTIFICATE_DATES_BYTES = 192 };

@@ -12,6 +12,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/admin/admin.h"
+#include "usher/restore/entry_points.h"
 #include "usher/util/bounded_text.h"
 
 static struct fake_world fake;

@@ -12,6 +12,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/admin/admin.h"
+#include "usher/admin/entry_points.h"
 
 static struct fake_world fake;
 static struct admin_command *admin;

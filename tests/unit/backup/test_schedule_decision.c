@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/backup/rules/schedule_decision.h"
+#include "backup/rules/schedule_decision.h"
 
 enum {
     CLUSTER = 0xc1,

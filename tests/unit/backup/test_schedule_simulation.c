@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/backup/rules/schedule_decision.h"
+#include "backup/rules/schedule_decision.h"
 
 enum { CLUSTER = 0xc1, MEMBERS = 3, HOUR_S = 3600, EVERY_MS = 8 * HOUR_S * 1000 };
 

@@ -11,6 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/backup/entry_points.h"
 
 enum { EVERY_MS = 3600 * 1000 };
 

@@ -103,7 +103,7 @@ static void a_corrupt_alarm_allows_only_a_one_off_snapshot_of_a_named_member(voi
         check(snapshot_decide(&facts, &(struct snapshot_request){.from = second, .joins_series = true}), ADMIN_REFUSE,
               REASON_SNAPSHOT_CORRUPT, 0);
         check(read_from(second), ADMIN_READ, REASON_SNAPSHOT_READ, second.value);
-        assert_false(snapshot_is_eligible(&facts, &view->list.members[1]));
+        assert_false(cluster_has_sound_data(&facts, &view->list.members[1]));
     }
 }
 

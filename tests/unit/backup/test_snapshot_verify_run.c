@@ -13,6 +13,8 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/admin/admin.h"
+#include "usher/backup/entry_points.h"
+#include "usher/maintain/entry_points.h"
 
 enum { VOTERS = 3, SUM_BYTES = 32 };
 

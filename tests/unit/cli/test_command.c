@@ -12,8 +12,9 @@
 
 #include <cmocka.h>
 
+#include "command_table.h"
 #include "scratch.h"
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 #include "usher/migrate/rules/preflight_findings.h"
 #include "usher/reasons/reason.h"
 #include "usher/util/error.h"

@@ -9,8 +9,9 @@
 
 #include <cmocka.h>
 
+#include "command_table.h"
 #include "settings/settings_parse.h"
-#include "usher/cli/commands.h"
+#include "usher/cli/command.h"
 
 /* The command's help, or the overview if `command` is NULL. Valid until the next call. */
 static const char *help_of(const struct command *command)

@@ -15,6 +15,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/admin/admin.h"
+#include "usher/import/entry_points.h"
 #include "usher/util/base64.h"
 
 enum { VOTERS = 3, KEYS_MAX = 512, TEXT_BYTES = 96, V2_KEY_COUNT = 130 /* three batches */ };

@@ -12,6 +12,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/admin/admin.h"
+#include "usher/maintain/entry_points.h"
 
 enum { MB = 1000 * 1000, FILE_MB = 900, NEWEST = 5000, REVISION = 700 };
 

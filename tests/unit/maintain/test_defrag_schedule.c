@@ -8,8 +8,9 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "maintain/rules/defrag_schedule_decision.h"
 #include "scratch.h"
-#include "usher/maintain/rules/defrag_schedule_decision.h"
+#include "usher/maintain/entry_points.h"
 
 enum { MB = 1000 * 1000, HOUR_MS = 3600 * 1000 };
 

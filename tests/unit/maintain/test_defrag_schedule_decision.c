@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/maintain/rules/defrag_schedule_decision.h"
+#include "maintain/rules/defrag_schedule_decision.h"
 
 enum { MB = 1000 * 1000 };
 

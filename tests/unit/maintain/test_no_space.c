@@ -10,8 +10,9 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "maintain/rules/defrag_schedule_decision.h"
 #include "scratch.h"
-#include "usher/maintain/rules/defrag_schedule_decision.h"
+#include "usher/maintain/entry_points.h"
 
 enum { MB = 1000 * 1000, MINUTE_MS = 60 * 1000, MEMBERS = 3 };
 

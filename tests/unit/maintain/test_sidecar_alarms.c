@@ -10,6 +10,8 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/maintain/entry_points.h"
+#include "usher/member/entry_points.h"
 
 enum { US = 1, GONE = 0xdead, QUOTA_BYTES = 1000 * 1000 };
 

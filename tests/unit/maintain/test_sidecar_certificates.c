@@ -11,6 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/maintain/entry_points.h"
 
 enum { DAY_S = 24 * 3600, HOUR_MS = 3600 * 1000 };
 

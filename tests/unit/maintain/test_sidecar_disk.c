@@ -9,6 +9,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/cluster/disk_verdict.h"
+#include "usher/maintain/entry_points.h"
 #include "usher/member/tasks/task.h"
 
 static struct fake_world fake;

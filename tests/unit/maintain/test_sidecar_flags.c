@@ -10,6 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/maintain/entry_points.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;

@@ -10,6 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 
 enum { SECOND_MS = 1000, LAST = 3, AFTER_S = 60 };
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "usher/member/tasks/rules/dead_member.h"
+#include "member/tasks/rules/dead_member.h"
 
 enum { CLUSTER = 0xc1, GHOST = 3, AFTER_MS = 300000, MEMBERS = 4 };
 

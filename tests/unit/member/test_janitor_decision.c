@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "usher/member/tasks/rules/dead_member.h"
+#include "member/tasks/rules/dead_member.h"
 
 enum { CLUSTER = 0xc1, DEAD = 3, OTHER = 4, AFTER_MS = 600000, MEMBERS = 4 };
 

@@ -12,6 +12,7 @@
 #include "fake_world.h"
 #include "member/join/join_loop.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/util/text_file.h"
 

@@ -13,6 +13,7 @@
 #include "scratch.h"
 #include "usher/cluster/plan_state.h"
 #include "usher/launcher/trial_protocol.h"
+#include "usher/member/entry_points.h"
 #include "usher/util/text_file.h"
 
 static struct fake_world fake;

@@ -12,6 +12,7 @@
 #include "fake_world.h"
 #include "log_bench.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 
 enum { SECOND_MS = 1000, LAST = 2 };
 

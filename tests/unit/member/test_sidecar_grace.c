@@ -10,6 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/tasks/grace.h"
 
 enum { ITERATION_MS = 100 };

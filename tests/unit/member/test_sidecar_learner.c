@@ -11,6 +11,7 @@
 #include "fake_world.h"
 #include "member/tasks/rules/reached.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 
 enum {
     OURS = 2,

@@ -13,6 +13,7 @@
 #include "log_bench.h"
 #include "member/tasks/leave.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 
 enum { DEAD = 2 };
 

@@ -16,6 +16,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/launcher/trial_protocol.h"
+#include "usher/member/entry_points.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;

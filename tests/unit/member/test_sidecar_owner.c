@@ -11,6 +11,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "usher/cluster/record_owner.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 

@@ -12,6 +12,7 @@
 #include "log_bench.h"
 #include "member/tasks/leave.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;

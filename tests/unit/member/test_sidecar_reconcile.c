@@ -11,6 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/plan.h"
 #include "usher/volume/state_file.h"
 

@@ -16,6 +16,7 @@
 #include "scratch.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/launcher/trial_protocol.h"
+#include "usher/member/entry_points.h"
 #include "usher/member/join/plan.h"
 #include "usher/volume/snapshot_file.h"
 

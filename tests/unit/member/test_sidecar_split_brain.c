@@ -10,6 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/member/entry_points.h"
 
 enum { OTHER = 0xc2, MINUTE_MS = 60 * 1000 };
 

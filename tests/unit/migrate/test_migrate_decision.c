@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "usher/migrate/migrate.h"
+#include "migrate/migrate.h"
 
 enum { CLUSTER = 0xc1, OLD = 0x10, NEW = 0x20 };
 

@@ -11,6 +11,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "sidecar/publish.h"
+#include "usher/member/entry_points.h"
 #include "usher/status/probe_verdict.h"
 
 enum { ITERATIONS = 12 };

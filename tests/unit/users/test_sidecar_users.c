@@ -11,6 +11,7 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "stubs/auth_store.h"
+#include "usher/users/entry_points.h"
 
 #define OUR_ROLE "etcd-usher/ours/app"
 #define OTHER_ROLE "etcd-usher/other/app"

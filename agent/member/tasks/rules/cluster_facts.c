@@ -112,3 +112,22 @@ void cluster_correct_learner_flags(struct cluster_view *view, struct member_id o
             member->is_learner = false;
         }
 }
+
+bool cluster_has_corrupt_alarm(const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (view->endpoints[i].is_corrupt && !cluster_id_differs(view->endpoints[i].cluster, view->cluster))
+            return true;
+    return false;
+}
+
+bool cluster_is_in_sync_voter(const struct cluster_facts *facts, const struct member *member)
+{
+    return !member->is_learner && facts->health.is_healthy[member - facts->view->list.members] &&
+           cluster_is_caught_up(facts, member->id);
+}
+
+bool cluster_has_sound_data(const struct cluster_facts *facts, const struct member *member)
+{
+    return cluster_is_in_sync_voter(facts, member) && !cluster_has_corrupt_alarm(facts->view);
+}

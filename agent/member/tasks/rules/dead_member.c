@@ -1,4 +1,4 @@
-#include "usher/member/tasks/rules/dead_member.h"
+#include "dead_member.h"
 
 #include <string.h>
 

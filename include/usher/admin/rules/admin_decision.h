@@ -2,34 +2,9 @@
  * decides each step from a fresh poll (docs/design.md, Admin commands). */
 #pragma once
 
+#include "usher/cluster/admin_step.h"
 #include "usher/cluster/alarms.h"
 #include "usher/member/tasks/rules/cluster_facts.h"
-#include "usher/reasons/reason.h"
-
-enum admin_action {
-    ADMIN_UNKNOWN = 0, /* no action */
-    ADMIN_DONE,
-    ADMIN_WAIT,        /* poll again, until the deadline */
-    ADMIN_REFUSE,      /* waiting cannot help: an operator must decide */
-    ADMIN_MOVE_LEADER, /* transfer the leadership to `target` */
-    ADMIN_REMOVE,      /* remove `target` from the member list */
-    ADMIN_READ,        /* read the whole database of `target` */
-    ADMIN_SKIP,        /* skip `target`, and report that */
-    ADMIN_COMPACT,     /* discard the key history */
-    ADMIN_RECOUNT,     /* make every member update its database size in use */
-    ADMIN_DEFRAGMENT,  /* defragment `target` */
-    ADMIN_LOCK,        /* take the lock that one run holds while it pauses or removes a member */
-};
-
-struct admin_decision {
-    enum admin_action action;
-    enum reason reason;
-    struct member_id target;
-};
-
-/* Return a decision without a target, and one with a target. */
-struct admin_decision admin_decided(enum admin_action action, enum reason reason);
-struct admin_decision admin_decided_for(enum admin_action action, enum reason reason, struct member_id target);
 
 /* True if a member of the view's cluster reports an alarm of this type. */
 bool admin_has_alarm(const struct cluster_view *view, enum alarm_type type);

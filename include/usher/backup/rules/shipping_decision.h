@@ -19,8 +19,6 @@ enum {
     SHIPPING_UPLOAD_MS = 90 * 1000,
 };
 
-uint64_t shipping_location_id(const char *snapshot_to);
-
 /* Adds what another agent, our shipper or a snapshot (only `restorable`) has stored for the same cluster and location.
  */
 void shipping_merge(struct shipping_progress *known, const struct shipping_progress *added);

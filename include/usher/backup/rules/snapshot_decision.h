@@ -18,5 +18,3 @@ struct admin_decision snapshot_decide(const struct cluster_facts *facts, const s
 /* May it be taken during a CORRUPT alarm? The alarm can name the wrong member, so only a deliberate copy is allowed:
  * from a named member, to a named file or object. */
 bool snapshot_overrides_alarm(const struct snapshot_request *request);
-/* True for a healthy voter that has caught up, while no CORRUPT alarm is active. */
-bool snapshot_is_eligible(const struct cluster_facts *facts, const struct member *member);

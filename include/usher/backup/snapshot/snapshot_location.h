@@ -26,6 +26,9 @@ uint64_t snapshot_newest_change(struct store *store, const struct store_limits *
  */
 void snapshot_print_history(const struct admin_command *admin, const struct timeline_result *result);
 
+/* The `read_input` of a command with --decryption-key. The key comes first on standard input, before a snapshot, S3
+ * credentials or the answer to a question. */
+USHER_MUST_CHECK bool snapshot_read_key(const struct admin_command *admin, struct usher_error *err);
 /* Opens the backup location or local path that the command's argument names. The caller closes the store. */
 USHER_MUST_CHECK bool snapshot_open_location(const struct admin_command *admin, struct store **out_store,
                                              struct usher_error *err);

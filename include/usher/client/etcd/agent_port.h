@@ -3,7 +3,7 @@
 
 #include "usher/client/etcd/etcd_client.h"
 #include "usher/cluster/agent_report.h"
-#include "usher/member/restore/rules/rescue_decision.h"
+#include "usher/cluster/volume_report.h"
 
 /* Builds the status URL of a member's agent: "https://etcd-1.etcd:2379" -> "http://etcd-1.etcd:2383/status?own".
  * Returns false if `member_url` has no port, or `port` is 0. */

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "usher/client/kube/kube_client.h"
+#include "usher/cluster/api_facts.h"
 #include "usher/cluster/etcd_flags.h"
-#include "usher/member/tasks/rules/leave_decision.h"
 
 /* Reads a pod; `name` NULL = the agent's own. The volumes of `data_dir` and `wal_dir` ("" = inside the data directory)
  * are found by the longest match in each container's volumeMounts. The result is VOLUME_UNKNOWN if the containers

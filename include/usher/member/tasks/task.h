@@ -20,12 +20,6 @@ struct sidecar_task {
     size_t memory_bytes;
 };
 
-extern const struct sidecar_task task_restore, task_join, task_reconcile, task_clusters, task_promote, task_peers,
-    task_last_data, task_orphan, task_blocker, task_ghost, task_janitor, task_urls, task_data, task_flags,
-    task_certificates, task_grace, task_snapshot, task_quota, task_defrag_schedule, task_leader_site, task_leave;
-extern const struct sidecar_task task_archives, task_inherited_alarms, task_alarms, task_split_brain, task_auth,
-    task_missed_publish, task_owner, task_volume, task_disk, task_shipping, task_users;
-
 /* -- available to all tasks (agent/member/tasks/iteration.c) -- */
 /* Sets the last decision, for /status. If `message` is NULL or empty, the reason's sentence is used. */
 void iteration_note(const struct iteration *iteration, const char *action, enum reason reason,

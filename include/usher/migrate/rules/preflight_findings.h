@@ -105,15 +105,6 @@ enum own_port {
 
 /* The certificates of this pod's etcd, as far as its flags are known. */
 enum certificate_use { CERTIFICATE_PEER = 0, CERTIFICATE_SERVER, CERTIFICATES };
-enum certificate_state { CERTIFICATE_NOT_GIVEN = 0, CERTIFICATE_UNREADABLE, CERTIFICATE_READ };
-struct certificate_facts {
-    enum certificate_state state;
-    int64_t left_s;      /* until it expires; also 0 if it is not yet valid */
-    enum tri holds_host; /* it covers the host of our URL */
-    enum tri serves;     /* it is valid for server authentication, not only for clients */
-    char problem[PROBLEM_BYTES];
-    struct certificate_times times;
-};
 
 enum volume_use { VOLUME_DATA = 0, VOLUME_WAL, VOLUMES }; /* VOLUME_WAL stays zeroed without --wal-dir */
 

@@ -5,9 +5,6 @@
 
 #include "usher/cluster/join_facts.h"
 
-/* etcd's restore tool preallocates one WAL segment, and etcd the next. */
-#define RESTORE_LOG_BYTES (2 * 64 * INT64_C(1000000))
-
 enum restore_objection {
     OBJECTION_NO_SNAPSHOT = 0, /* the file is missing, or is not the one that was checked */
     OBJECTION_TOO_NEW,         /* a newer minor version of etcd wrote it */

@@ -2,10 +2,11 @@
  * the decisions about leaving, leadership transfer, snapshots, defragmentation and the admin commands. */
 #pragma once
 
+#include "usher/cluster/policies.h"
 #include "usher/cluster/quorum.h"
 #include "usher/member/tasks/rules/member_owner.h"
 
-enum { LEADER_PREFERENCES_MAX = 16, CAUGHT_UP_ENTRIES = 1000 };
+enum { CAUGHT_UP_ENTRIES = 1000 };
 
 /* All pointers are borrowed. */
 struct cluster_facts {
@@ -37,6 +38,13 @@ struct member_id cluster_choose_leader(const struct cluster_facts *facts);
 
 /* True if the member serves, and its applied index is within CAUGHT_UP_ENTRIES of the leader's Raft index. */
 bool cluster_is_caught_up(const struct cluster_facts *facts, struct member_id id);
+
+/* True for a healthy voter that has caught up. */
+bool cluster_is_in_sync_voter(const struct cluster_facts *facts, const struct member *member);
+/* True if an endpoint reports a CORRUPT alarm, unless it is known to belong to another cluster. */
+bool cluster_has_corrupt_alarm(const struct cluster_view *view);
+/* True for an in-sync voter, while no CORRUPT alarm is active. */
+bool cluster_has_sound_data(const struct cluster_facts *facts, const struct member *member);
 
 /* Returns the member's position in --leader-preference, or preference_count if it is not listed. */
 size_t cluster_preference_rank(const struct cluster_facts *facts, const struct member *member);

@@ -8,10 +8,9 @@
 #include "usher/cluster/api_facts.h"
 #include "usher/cluster/etcd_timing.h"
 #include "usher/cluster/join_facts.h"
+#include "usher/cluster/policies.h"
 #include "usher/member/tasks/rules/cluster_facts.h"
 #include "usher/reasons/reason.h"
-
-enum leave_policy { LEAVE_UNKNOWN = 0, LEAVE_PROVEN, LEAVE_ALWAYS, LEAVE_ASKED, LEAVE_NEVER };
 
 /* How the leave was requested, from the least to the most trusted. */
 enum leave_asked {

@@ -3,9 +3,9 @@
  * differ only in their ordinals. */
 #pragma once
 
-#include "usher/cluster/api_facts.h"
 #include "usher/cluster/cluster_view.h"
 #include "usher/cluster/set_record.h"
+#include "usher/cluster/stateful_set.h"
 
 /* The facts that identify the members of our set. All pointers are borrowed, and may be NULL. */
 struct member_owners {
@@ -39,26 +39,6 @@ bool member_owner_is_scaled_down(const struct member_owners *owners, const struc
  * belong to the other set. Writes *out_ordinal only if true. */
 bool member_owner_may_be_scaled_down(const struct member_owners *owners, const struct member *member,
                                      int64_t *out_ordinal);
-
-/* True if the StatefulSet is scaled to 0, being deleted, or gone. False if unknown. */
-bool stateful_set_wants_no_pods(const struct stateful_set_facts *set);
-
-/* True if the StatefulSet wants any pod other than `ordinal`. False if unknown. */
-bool stateful_set_wants_others(const struct stateful_set_facts *set, int64_t ordinal);
-
-/* Returns whether the ordinal is outside [start, start + replicas) (KEP-3335). TRI_UNKNOWN if replicas is 0 (a pause),
- * the set is deleted, or anything is unknown. */
-enum tri stateful_set_excludes(const struct stateful_set_facts *set, int64_t ordinal);
-
-/* Returns 7 for the pod "NAME-7" if NAME is `set_name`, otherwise -1. */
-int64_t stateful_set_ordinal(const char *set_name, const char *pod_name);
-
-/* Returns facts with only the name ("etcd" for the pod "etcd-0"), enough to compare peer URLs without the API. */
-struct stateful_set_facts stateful_set_named(const char *pod_name);
-
-/* True if pods remain to be created, each only after the lower ones are ready (OrderedReady). A pod that needs them for
- * a quorum would wait forever. False if unknown. */
-bool stateful_set_waits_for_us(const struct stateful_set_facts *set);
 
 /* Describes a quorum that cannot return by itself, because the pods whose volumes hold its voters were scaled down. */
 struct missing_voters {

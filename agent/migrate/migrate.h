@@ -7,15 +7,13 @@
  * fault_tolerance, which are null without a quorum. Callers decide by step and reason; message is only for display. */
 #pragma once
 
+#include "migrate/rules/migrate_decision.h"
 #include "usher/admin/admin.h"
-#include "usher/migrate/rules/migrate_decision.h"
 
 #define MIGRATE_USAGE                                                                                                  \
     "expected source=REPLICAS:FULL_SIZE:agent (or :plain, for pods without etcd-usher), target= in the same form, "    \
     "ready=POD/ADDRESS,... (source pods that are ready or will return), prepared, clients-moved or back; or only the " \
     "word network"
-
-enum usher_exit migrate_next(struct admin_command *admin, struct usher_error *err);
 
 /* For --dry-run: updates the facts as if the step had succeeded or the wait had ended. False at the end of the plan. */
 bool migrate_simulate(struct admin_command *admin, struct migrate_facts *facts,

@@ -11,8 +11,6 @@ enum {
     SCHEDULE_PARTS = 8, /* each further member starts 1/8 of --snapshot-every later */
     /* But at most this much later if the cluster has no snapshot yet: a few of our polls, to see another's attempt. */
     SCHEDULE_FIRST_PART_MS = 10 * 1000,
-    /* The shortest --snapshot-every: a snapshot's name has its time in seconds. */
-    SCHEDULE_MIN_MS = 1000,
     /* Our own poll interval while another member goes first. */
     SCHEDULE_POLL_MS = 60 * 1000,
     /* The first back-off, for a brief outage of the backup location. */

@@ -5,6 +5,7 @@
 
 #include "usher/cluster/api_facts.h"
 #include "usher/cluster/join_facts.h"
+#include "usher/cluster/policies.h"
 #include "usher/cluster/quorum.h"
 #include "usher/cluster/set_record.h"
 #include "usher/reasons/reason.h"
@@ -90,10 +91,6 @@ struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id tar
  * of voters must show it as disconnected. No voter is removed if fewer than --min-voters would remain. Only an operator
  * can declare an unresponsive machine permanently lost, and setting the flag does that. A member that returns anyway
  * finds itself removed, and follows its own --rejoin. */
-
-/* The minimum delay: a reboot or an image pull must not count as a dead member. An election does not count,
- * because only a leader measures the time. */
-enum { JANITOR_MIN_MS = 60 * 1000 };
 
 struct janitor_facts {
     struct dead_facts dead;

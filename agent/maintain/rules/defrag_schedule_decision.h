@@ -3,20 +3,15 @@
  * `etcd-usher shrink` does the work, by its own rules. */
 #pragma once
 
+#include "usher/cluster/policies.h"
 #include "usher/member/tasks/rules/cluster_facts.h"
 
 enum {
-    DAY_MINUTES = 24 * 60, /* in UTC */
     /* Minimum time as leader, so that a member that became leader during a run does not start another one. It
      * exceeds etcd's longest election timeout, which limits a leadership transfer. */
     DEFRAG_MIN_LEADER_MS = 60 * 1000,
     DEFRAG_INTERVAL_MS = 20 * 60 * 60 * 1000,  /* between runs, successful or not: at most one per night */
     DEFRAG_MIN_FREE_BYTES = 100 * 1000 * 1000, /* reclaimable in one database */
-};
-
-/* The daily window [from, until), in minutes since midnight UTC. It spans midnight if until < from. Both 0 = never. */
-struct day_span {
-    int from, until;
 };
 
 struct defrag_schedule_facts {

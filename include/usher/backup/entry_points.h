@@ -1,0 +1,8 @@
+/* What agent/backup/ adds to agent/command_table.c and agent/sidecar/task_table.c. */
+#pragma once
+
+#include "usher/cli/command.h"
+
+command_function command_receive;
+extern const struct admin_ops admin_ship_ops, admin_snapshot_ops;
+extern const struct sidecar_task task_shipping, task_snapshot;
