@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "member/join/rules/local_verdict.h"
+#include "observe_needs.h"
 #include "usher/cluster/record_owner.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/member/join/plan.h"
@@ -278,35 +279,6 @@ static void drop_strays(struct usher *usher, struct strays *out)
         recompute_state(view);
 }
 
-/* Checks whether an etcd with the ID of our entry appears to be running. */
-static void observe_our_entry(struct usher *usher)
-{
-    struct join_facts *facts = &usher->facts;
-    struct our_entry entry = our_entry_find(facts);
-
-    facts->our_connectivity = CONNECTIVITY_UNKNOWN;
-    facts->our_id_has_traffic = false;
-    if (entry.state == OUR_ENTRY_STARTED &&
-        !cluster_view_find_endpoint(&usher->view, usher->view.cluster, entry.member->id)) {
-        facts->our_connectivity = connectivity_watch_read(&usher->observed.connectivity, usher->world, &usher->view,
-                                                          entry.member->id, deadline_in_ms(PEER_METRICS_READ_MS));
-        facts->our_id_has_traffic = peer_connectivity_has_traffic(&usher->observed.connectivity, entry.member->id);
-    }
-}
-
-/* Checks whether the learner that blocks us appears to be running, but only when it is about to be removed. */
-static void observe_learner(struct usher *usher)
-{
-    struct join_facts *facts = &usher->facts;
-
-    facts->learner_gone_ms = usher_learner_gone_ms(usher);
-    facts->learner_connectivity = CONNECTIVITY_UNKNOWN;
-    if (facts->learner_gone_ms >= JOIN_LEARNER_GONE_MS && join_decide(facts).reason == REASON_LEARNER_BEFORE_US)
-        facts->learner_connectivity =
-            connectivity_watch_read(&usher->observed.connectivity, usher->world, &usher->view, usher->other_learner.id,
-                                    deadline_in_ms(PEER_METRICS_READ_MS));
-}
-
 /* The record is cached only during a hold or wait, and only after a successful read. That delays a permit or a claim by
  * a few seconds. Writes are safe, since each is a compare-and-swap. */
 static bool record_is_cached(const struct usher *usher)
@@ -318,58 +290,7 @@ static bool record_is_cached(const struct usher *usher)
            world_now_ms(usher->world) - usher->observed.record_read_at_ms < usher->record_store.keep_ms;
 }
 
-/* True if there is no data that etcd could start with, so that this pod depends on other members. */
-static bool has_to_join(const struct join_facts *facts)
-{
-    return facts->wal.state == WAL_NONE || facts->wal.state == WAL_REMAINS ||
-           (facts->wal.state == WAL_IDS && member_id_equals(facts->volume.left.member, facts->wal.member)) ||
-           join_decide(facts).reason == REASON_OLDER_THAN_RECORD || join_decide(facts).reason == REASON_RESTORE_HELD_UP;
-}
-
-/* Reads our StatefulSet where an empty volume could bootstrap: a ready pod means that a cluster exists, even if we
- * cannot reach it. While we wait for the recorded cluster or its quorum, the result only serves the advice in messages,
- * and is cached along with the record. */
-static void observe_set(struct usher *usher, bool is_cached)
-{
-    struct join_facts *facts = &usher->facts;
-    const struct world *world = usher->world;
-    struct pod_facts pod;
-
-    facts->has_api = world->has_kubernetes;
-    if (is_cached && usher->record.state == RECORD_CLUSTER)
-        return;
-    facts->set = (struct stateful_set_facts){.replicas = -1, .created = -1, .ready = -1};
-    if (!facts->has_api || !has_to_join(facts) || usher->view.live == LIVE_REACHABLE ||
-        usher->view.live == LIVE_UNKNOWN || usher->record.state == RECORD_UNKNOWN ||
-        usher->record.state == RECORD_UNREADABLE)
-        return;
-    world->kube.read_pod(world->self, NULL, deadline_in_ms(API_READ_MS), &pod, NULL);
-    if (pod.answer == API_FOUND && pod.set_name[0] != '\0')
-        world->kube.read_set(world->self, pod.set_name, deadline_in_ms(API_READ_MS), &facts->set, NULL);
-    else if (pod.answer == API_FOUND)
-        facts->set.answer = API_NOT_FOUND; /* a pod without a StatefulSet */
-    facts->set_was_ready |= facts->set.answer == API_FOUND && facts->set.ready > 0;
-}
-
-/* Without a quorum, one member's local list shows whether the cluster is waiting for this empty volume (J9). */
-static void observe_own_list(struct usher *usher)
-{
-    const struct world *world = usher->world;
-    struct cluster_view *view = &usher->view;
-    struct deadline deadline = deadline_in_ms(HEALTH_POLL_MS);
-
-    if (usher->facts.wal.state != WAL_NONE || view->live != LIVE_NO_QUORUM)
-        return;
-    for (size_t i = 0; i < view->endpoint_count && !usher->facts.has_own_list; i++)
-        if (view->endpoints[i].state == ENDPOINT_NO_QUORUM && member_id_is_known(view->endpoints[i].member))
-            usher->facts.has_own_list =
-                world->etcd.read_local_members(world->self, view->endpoints[i].address, deadline, &view->cluster,
-                                               &view->list_from, &view->list) &&
-                !cluster_id_differs(view->cluster, join_wanted_cluster(&usher->facts));
-}
-
-/* These facts are collected last, and only if the others say that this pod joins or bootstraps. Clear them, so that a
- * stale result does not keep this observation from collecting the rest. */
+/* These facts are read only if the rules need them. A stale objection would keep the rules from needing the others. */
 static void clear_late_facts(struct join_facts *facts)
 {
     facts->bootstrap = (struct bootstrap_facts){0};
@@ -396,7 +317,6 @@ void observe_join(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
     struct strays strays;
-    int64_t now_ms;
     bool is_cached;
 
     observe_disk(usher);
@@ -420,32 +340,12 @@ void observe_join(struct usher *usher)
     observe_here(usher);
     observe_restored_cluster(usher);
     drop_strays(usher, &strays);
-    observe_set(usher, is_cached);
-    observe_own_list(usher);
-    if (facts->has_own_list)
-        observe_here(usher);
-    observe_member_versions(usher);
-    usher_watch_learner(usher, facts->wal.member);
     for (size_t i = 0; i < strays.count; i++)
         log_warn("ignoring the response of %s: it belongs to a different cluster", strays.lines[i]);
-    observe_our_entry(usher);
-    now_ms = world_now_ms(usher->world);
-    facts->record_unread_ms =
-        usher->observed.record_unread_since_ms < 0 ? 0 : now_ms - usher->observed.record_unread_since_ms;
-    facts->polled_for_ms = usher->progress.observing_since_ms < 0 ? 0 : now_ms - usher->progress.observing_since_ms;
-    facts->learners_refused =
-        now_ms - usher->applied.learners_refused_at_ms < REFUSAL_KEPT_MS ? usher->applied.learners_refused : 0;
-    facts->since_our_removal_ms = usher->applied.our_removal_at_ms < 0 ? -1 : now_ms - usher->applied.our_removal_at_ms;
-    observe_learner(usher);
-    if (!set_record_is_restoring(&usher->record))
-        observe_bootstrap(usher);
-    observe_restore(usher);
-    observe_quota(usher);
-    observe_reachability(usher);
-    if (facts->log == WAL_COMPAT_UNKNOWN && join_decide(facts).action == JOIN_START)
-        observe_log(usher);
-    else if (join_decide(facts).action == JOIN_ADD)
-        observe_v2_keys(usher);
-    observe_trial(usher);
-    observe_sync(usher);
+    facts->has_api = usher->world->has_kubernetes;
+    /* While we wait for the recorded cluster, the StatefulSet only serves the advice in messages. */
+    usher->observed.set_is_cached = is_cached && usher->record.state == RECORD_CLUSTER;
+    if (!usher->observed.set_is_cached)
+        facts->set = (struct stateful_set_facts){.replicas = -1, .created = -1, .ready = -1};
+    observe_needed_facts(usher, JOIN_FACT_NONE);
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "launcher_link.h"
+#include "observe_needs.h"
 #include "usher/cluster/etcd_flags.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/member/join/observe.h"
@@ -23,8 +24,7 @@ void observe_quota(struct usher *usher)
     struct join_facts *facts = &usher->facts;
     struct etcd_flags flags = {0};
 
-    /* A pod's command line and a process's environment never change, so one successful read is enough. */
-    if (facts->quota_bytes != 0 || usher->observed.has_launcher || join_decide(facts).action != JOIN_ADD)
+    if (usher->observed.has_launcher) /* the flags were read before, and do not show the quota */
         return;
     world->host.read_etcd_flags(world->self, deadline_in_ms(API_READ_MS), &flags);
     facts->quota_bytes = etcd_flags_quota(&flags);
@@ -101,15 +101,7 @@ void observe_trial(struct usher *usher)
     struct join_facts *facts = &usher->facts;
     int64_t now_ms = world_now_ms(usher->world);
     bool was_asked = usher->observed.trial_since_ms >= 0, was_tried;
-    struct join_decision decision = join_decide(facts);
-    char path[PLAN_PATH_BYTES];
 
-    if (decision.action != JOIN_ADD && decision.reason != REASON_REPLACE_LOST) {
-        usher->observed.trial_since_ms = -1;
-        if (decision.action == JOIN_START_JOINING) /* settings may change before the next join */
-            (void)unlink(plan_dir_path(usher->settings, ETCD_TRIAL_FILE, path));
-        return;
-    }
     was_tried = read_verdict(usher);
     if (facts->etcd_starts == TRI_UNKNOWN)
         check_own_variables(usher);
@@ -122,10 +114,16 @@ void observe_trial(struct usher *usher)
         wait_for_verdict(usher);
 }
 
+void observe_discard_trial(const struct usher *usher)
+{
+    char path[PLAN_PATH_BYTES];
+
+    (void)unlink(plan_dir_path(usher->settings, ETCD_TRIAL_FILE, path));
+}
+
 enum { FEW_ENTRIES = 1000 }; /* tolerated lag: clients keep writing during the parallel queries */
 
-/* Without learner support we vote as soon as we are added, so count the voters that are in sync. All of them are
- * queried here, because a poll stops at the first linearizable read. */
+/* Queries all voters, because a poll stops at the first linearizable read. */
 void observe_sync(struct usher *usher)
 {
     const struct member_list *list = &usher->view.list;
@@ -134,8 +132,6 @@ void observe_sync(struct usher *usher)
     bool wanted[MEMBERS_MAX] = {false};
     uint64_t most = 0;
 
-    if (join_decide(facts).reason != REASON_ADD_VOTER)
-        return;
     for (size_t i = 0; i < list->count; i++)
         wanted[i] = !list->members[i].is_learner;
     survey_members(usher->world, &usher->view, wanted, deadline_in_ms(HEALTH_POLL_MS), &survey);

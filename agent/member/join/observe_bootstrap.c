@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "member/join/rules/bootstrap_peers.h"
+#include "observe_needs.h"
 #include "usher/member/join/observe.h"
 
 /* Queries the agents at all endpoints whose host is up, in parallel. The other entries stay UNKNOWN. */
@@ -109,15 +110,16 @@ static const struct record_readers *register_as_reader(struct usher *usher, stru
     return NULL;
 }
 
-/* Separate from its caller because it needs 100 KB of stack, which a start without a bootstrap must not touch. */
-static void evaluate_other_agents(struct usher *usher, bool is_unclear, const char *const *before_us, size_t count)
+void observe_other_agents(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
+    const char *before_us[ENDPOINT_TEXTS_MAX];
+    size_t count = find_before_us(usher, before_us);
     struct peer_agent agents[ENDPOINTS_MAX] = {{0}};
     struct record_readers readers;
 
     query_other_agents(usher, agents);
-    if (is_unclear)
+    if (bootstrap_peers_ports_are_unclear(facts))
         bootstrap_peers_trust_empty(&usher->view, agents);
     facts->bootstrap = bootstrap_peers_evaluate(facts, agents, register_as_reader(usher, &readers), before_us, count);
     check_older_volumes(usher, agents);
@@ -125,21 +127,10 @@ static void evaluate_other_agents(struct usher *usher, bool is_unclear, const ch
     usher->observed.is_first_endpoint = facts->bootstrap.bootstrapper[0] == '\0' ? TRI_YES : TRI_NO;
 }
 
-void observe_bootstrap(struct usher *usher)
+void observe_candidacy(struct usher *usher)
 {
-    const struct join_facts *facts = &usher->facts;
-    bool is_unclear = bootstrap_peers_ports_are_unclear(facts);
     const char *before_us[ENDPOINT_TEXTS_MAX];
-    size_t count;
 
-    if (!is_unclear && (facts->wal.state != WAL_NONE || usher->view.live != LIVE_UNREACHABLE) &&
-        !bootstrap_peers_would_bootstrap(facts))
-        return;
-    count = find_before_us(usher, before_us);
-    /* Also during a wait: another bootstrap candidate needs it. */
-    usher->observed.is_first_endpoint = count == 0 ? TRI_YES : TRI_NO;
-    if (is_unclear || bootstrap_peers_would_bootstrap(facts))
-        evaluate_other_agents(usher, is_unclear, before_us, count);
-    else
-        (void)register_as_reader(usher, &(struct record_readers){0});
+    usher->observed.is_first_endpoint = find_before_us(usher, before_us) == 0 ? TRI_YES : TRI_NO;
+    (void)register_as_reader(usher, &(struct record_readers){0});
 }

@@ -1,4 +1,5 @@
 /* Checks that the peer URLs that will be in the member list, and in our --initial-cluster, are reachable from here. */
+#include "observe_needs.h"
 #include "usher/member/join/observe.h"
 
 #include <stdlib.h>
@@ -143,40 +144,29 @@ static void identify_listener(struct usher *usher, struct deadline deadline)
     }
 }
 
-/* A single voter keeps dialing the second one at its listed URL. The check is skipped if we added the member ourselves,
- * because clients are waiting then. */
-static void observe_peer_dials(struct usher *usher, const struct join_decision *decision)
+void observe_url_listener(struct usher *usher)
 {
-    const struct url_list *ours = &usher->settings->join.peer_urls;
+    usher->facts.reachability.holder =
+        observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));
+    identify_listener(usher, deadline_in_ms(REACHABILITY_MS));
+}
+
+void observe_peer_dial(struct usher *usher)
+{
     const struct world *world = usher->world;
 
-    if (decision->reason == REASON_START_AWAITED && ours->count > 0 &&
-        !member_id_equals(usher->state_file.join_record.member, decision->target))
-        usher->facts.is_dialed =
-            world->network.peer_port_is_dialed(world->self, ours->url[0], deadline_in_ms(REACHABILITY_MS));
+    usher->facts.is_dialed = world->network.peer_port_is_dialed(world->self, usher->settings->join.peer_urls.url[0],
+                                                                deadline_in_ms(REACHABILITY_MS));
 }
 
 void observe_reachability(struct usher *usher)
 {
-    struct join_facts *facts = &usher->facts;
-    struct join_decision decision = join_decide(facts);
     int64_t now_ms;
 
-    if (decision.action == JOIN_START_JOINING)
-        facts->reachability.holder = observe_url_holder(usher, decision.target, deadline_in_ms(REACHABILITY_MS));
-    observe_peer_dials(usher, &decision);
-    if (decision.action != JOIN_ADD) {
-        usher->observed.probing_since_ms = -1;
-        return;
-    }
     /* Existing data must start by its own deadline. */
     observe_reach(usher, deadline_earlier(usher->observed.start_by, deadline_in_ms(REACHABILITY_MS)));
     now_ms = world_now_ms(usher->world);
     if (usher->observed.probing_since_ms < 0)
         usher->observed.probing_since_ms = now_ms;
-    facts->reachability.asked_for_ms = now_ms - usher->observed.probing_since_ms;
-    if (join_decide(facts).action != JOIN_ADD)
-        return;
-    facts->reachability.holder = observe_url_holder(usher, (struct member_id){0}, deadline_in_ms(REACHABILITY_MS));
-    identify_listener(usher, deadline_in_ms(REACHABILITY_MS));
+    usher->facts.reachability.asked_for_ms = now_ms - usher->observed.probing_since_ms;
 }

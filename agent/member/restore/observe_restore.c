@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "member/join/launcher_link.h"
+#include "member/join/observe_needs.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/member/join/observe.h"
@@ -231,26 +232,23 @@ static void observe_staged(struct usher *usher)
     describe_last_attempt(usher);
 }
 
-/* For the permit restore=, right before the record abandons the cluster. */
-static bool others_may_run(const struct usher *usher)
+void observe_other_pods(struct usher *usher)
 {
     const struct world *world = usher->world;
     const struct set_record *record = &usher->record;
     struct deadline deadline = deadline_in_ms(PODS_MS);
 
-    for (size_t i = 0; world->has_kubernetes && i < record->slot_count; i++) {
+    for (size_t i = 0; world->has_kubernetes && i < record->slot_count && !usher->facts.others_may_run; i++) {
         struct pod_facts pod;
         if (strcmp(record->slots[i].name, usher->settings->join.slot_name) == 0)
             continue;
         world->kube.read_pod(world->self, record->slots[i].name, deadline, &pod, NULL);
-        if (restore_pod_may_run(&pod))
-            return true;
+        usher->facts.others_may_run = restore_pod_may_run(&pod);
     }
-    return false;
 }
 
 /* The snapshot that --restore-from names. */
-static void observe_configured(struct usher *usher)
+void observe_snapshot(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
     char path[PATH_BYTES + 32];
@@ -268,22 +266,15 @@ static void observe_configured(struct usher *usher)
     } else {
         facts->restore = usher->world->host.fetch_snapshot(usher->world->self, path, usher->observed.restore_status);
     }
-    if (join_decide(facts).reason == REASON_RESTORE_BEGINS)
-        facts->others_may_run = others_may_run(usher);
 }
 
-/* A member that was declared lost may have returned during the trial, with newer data. Nothing waits for its stop. */
-static void observe_lost_members(struct usher *usher)
+void observe_lost_revision(struct usher *usher)
 {
     const struct restore_request *request = &usher->record.restore;
     struct join_facts *facts = &usher->facts;
-    struct asked_volumes *asked;
-    bool has_lost = false;
+    struct asked_volumes *asked = calloc(1, sizeof *asked);
 
-    for (size_t i = 0; i < request->member_count; i++)
-        has_lost |= request->members[i].is_lost && !request->members[i].has_stopped;
-    if (!has_lost || request->accepts_newer_data || join_decide(facts).action != JOIN_BEGIN_RESTORE ||
-        (asked = calloc(1, sizeof *asked)) == NULL)
+    if (asked == NULL)
         return;
     ask_volumes(usher, ASK_LOST_MS, asked);
     for (size_t i = 0; i < asked->count; i++)
@@ -305,16 +296,4 @@ void observe_restore_request(struct usher *usher)
         observe_staged(usher);
 }
 
-void observe_restore(struct usher *usher)
-{
-    struct join_facts *facts = &usher->facts;
-
-    if (join_bootstraps_restore(facts))
-        observe_lost_members(usher);
-    else if (join_decide(facts).reason == REASON_BOOTSTRAP)
-        facts->plan_restores = facts->has_plan && plan_restores(usher->settings);
-    else if (join_decide(facts).reason == REASON_SNAPSHOT_COMES)
-        observe_configured(usher);
-    else if (usher->record.state == RECORD_CLUSTER && join_decide(facts).reason == REASON_CLUSTERS_DISAGREE)
-        find_successor(usher, usher->record.cluster);
-}
+void observe_successor(struct usher *usher) { find_successor(usher, usher->record.cluster); }

@@ -60,6 +60,7 @@ struct observe_state {
     int64_t record_unread_since_ms; /* -1 = the last read succeeded, or none was tried */
     struct usher_error wal_problem, record_problem, state_file_problem;
     char data_dir_detail[PATH_BYTES];
+    bool set_is_cached;   /* facts.set is kept along with the cached record */
     enum tri has_archive; /* as of the last observe_disk() */
     struct connectivity_watch connectivity;
     struct version_watch versions;

@@ -11,6 +11,7 @@
 
 #include "fake_world.h"
 #include "join_message_line.h"
+#include "member/join/observe_needs.h"
 #include "scratch.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
@@ -111,7 +112,7 @@ static void peer_urls_are_probed_only_before_an_add(void **state)
     usher.facts.etcd_runs_here = TRI_NO;
     usher.facts.free_bytes = -1;
     fake.reach = REACH_NO_NAME;
-    observe_reachability(&usher);
+    observe_needed_facts(&usher, JOIN_FACT_REACHABILITY - 1);
     assert_int_equal(fake.reaches, 1);
     assert_int_equal(join_decide(&usher.facts).reason, REASON_OWN_URL_UNKNOWN);
 }

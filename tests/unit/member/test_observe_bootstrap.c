@@ -11,6 +11,7 @@
 
 #include "fake_world.h"
 #include "member/join/join_loop.h"
+#include "member/join/observe_needs.h"
 #include "member/join/rules/bootstrap_peers.h"
 #include "scratch.h"
 #include "usher/member/join/observe.h"
@@ -425,7 +426,7 @@ static void count_and_resolve_urls(void *self, const char *const *urls, size_t c
 static size_t names_resolved(void)
 {
     resolved_count = SIZE_MAX;
-    observe_bootstrap(&usher);
+    observe_needed_facts(&usher, JOIN_FACT_CANDIDACY - 1);
     return resolved_count;
 }
 

@@ -10,6 +10,7 @@
 
 #include "fake_world.h"
 #include "join_bench.h"
+#include "member/join/observe_needs.h"
 #include "scratch.h"
 #include "usher/member/join/observe.h"
 
@@ -81,7 +82,7 @@ static void only_caught_up_voters_with_a_leader_are_in_sync(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         reported = rows[i].reported;
         usher.facts.sync_is_asked = false; /* each poll starts with fresh facts */
-        observe_sync(&usher);
+        observe_needed_facts(&usher, JOIN_FACT_SYNC - 1);
         if (!usher.facts.sync_is_asked || usher.facts.voters_in_sync != rows[i].in_sync)
             fail_msg("%s: %zu are in sync", rows[i].name, usher.facts.voters_in_sync);
     }
@@ -94,7 +95,7 @@ static void sync_is_not_checked_before_adding_a_learner(void **state)
     for (size_t i = 0; i < 3; i++)
         bench_set(usher.view.list.members[i].version, VERSION_BYTES, "3.5.21");
     reported = NULL;
-    observe_sync(&usher);
+    observe_needed_facts(&usher, JOIN_FACT_SYNC - 1);
     assert_false(usher.facts.sync_is_asked);
     assert_int_equal(join_decide(&usher.facts).reason, REASON_ADD_LEARNER);
 }

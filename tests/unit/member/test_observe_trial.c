@@ -13,6 +13,7 @@
 
 #include "fake_world.h"
 #include "join_bench.h"
+#include "member/join/observe_needs.h"
 #include "scratch.h"
 #include "usher/cluster/plan_state.h"
 #include "usher/launcher/trial_protocol.h"
@@ -66,7 +67,7 @@ static void launcher_reports(const char *text)
 static enum reason decide(void)
 {
     usher.facts = bench->facts; /* each poll starts with fresh facts */
-    observe_trial(&usher);
+    observe_needed_facts(&usher, JOIN_FACT_TRIAL - 1);
     return join_decide(&usher.facts).reason;
 }
 

@@ -19,12 +19,10 @@ bool bootstrap_peers_ports_are_unclear(const struct join_facts *facts)
            !bootstrap_peers_etcd_responded(facts->view);
 }
 
-bool bootstrap_peers_would_bootstrap(const struct join_facts *facts)
+bool bootstrap_peers_would_bootstrap(const struct join_decision *decision)
 {
-    struct join_decision decision = join_decide(facts);
-
-    return decision.action == JOIN_BOOTSTRAP || decision.reason == REASON_SNAPSHOT_COMES ||
-           decision.reason == REASON_RESTORE_UNSAID;
+    return decision->action == JOIN_BOOTSTRAP || decision->reason == REASON_SNAPSHOT_COMES ||
+           decision->reason == REASON_RESTORE_UNSAID;
 }
 
 void bootstrap_peers_trust_empty(struct cluster_view *view, const struct peer_agent agents[ENDPOINTS_MAX])

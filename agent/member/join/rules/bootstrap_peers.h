@@ -2,7 +2,7 @@
  * array of reports has the same indexes as the view's endpoints. */
 #pragma once
 
-#include "usher/cluster/join_facts.h"
+#include "usher/member/join/rules/join_decision.h"
 
 bool bootstrap_peers_etcd_responded(const struct cluster_view *view);
 /* True if our volume is empty, and something accepts connections although no etcd has responded. Only then may
@@ -27,6 +27,6 @@ bool bootstrap_peers_older_volume_unreported(const struct join_facts *facts, con
  * request for a new cluster then overrides the check. */
 bool bootstrap_peers_checks_older_volumes(const struct join_facts *facts, bool pods_report);
 
-/* True if the other facts allow a bootstrap, so that the other agents must be asked. Includes a bootstrap from a
- * snapshot, which is downloaded only once everything else is known. */
-bool bootstrap_peers_would_bootstrap(const struct join_facts *facts);
+/* True if the decision on the other facts is a bootstrap, so that the other agents must be asked. Includes a bootstrap
+ * from a snapshot, which is downloaded only once everything else is known. */
+bool bootstrap_peers_would_bootstrap(const struct join_decision *decision);

@@ -23,7 +23,7 @@ enum {
     REFUSAL_KEPT_MS = 60 * 1000 /* then the add is retried: --max-learners may have changed */
 };
 
-/* Fills all of usher->facts. Reads peer metrics only where a row of the decision table needs them. */
+/* Fills usher->facts: first those that every decision needs, then those that rules/join_needs.h asks for. */
 void observe_join(struct usher *usher);
 
 /* The individual steps, which the sidecar also uses. */
@@ -56,23 +56,10 @@ bool observe_has_one_client_listener(const struct usher *usher);
 void observe_log(struct usher *usher);
 /* Fills facts.has_v2_keys, if the local etcd version would fail on v2 keys. */
 void observe_v2_keys(struct usher *usher);
-/* Fills facts.bootstrap, if the facts so far say that this pod bootstraps, or if no etcd has responded. */
-void observe_bootstrap(struct usher *usher);
 /* Fills facts.snapshot and facts.trial, if a restore request names this pod as its bootstrap member. */
 void observe_restore_request(struct usher *usher);
-/* Fills facts.restore, if this pod is to bootstrap from a snapshot. Starts the download and reports its progress.
- * For a restore request it fills facts.lost_revision instead. */
-void observe_restore(struct usher *usher);
-/* Fills facts.quota_bytes, if the facts so far lead to ADD. */
-void observe_quota(struct usher *usher);
-/* Fills facts.reachability, if the facts so far lead to ADD (observe_reachability.c). */
-void observe_reachability(struct usher *usher);
-/* The first part of that, run unconditionally: probes the reachability of each peer URL. */
+/* Probes the reachability of each peer URL, into facts.reachability. */
 void observe_reach(struct usher *usher, struct deadline deadline);
-/* Fills facts.etcd_starts, if the other facts say that this pod is about to be added (observe_before_add.c). */
-void observe_trial(struct usher *usher);
-/* Fills facts.voters_in_sync, if the other facts say that this pod is added as a voter (observe_before_add.c). */
-void observe_sync(struct usher *usher);
 /* Fills facts.here: the members that have our peer URL under another spelling. Resolves only without an exact match. */
 void observe_here(struct usher *usher);
 /* True if one of `urls` resolves to the same address as one of our peer URLs. */
