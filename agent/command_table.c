@@ -18,7 +18,8 @@
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
                   backup[] = "backup and recovery commands",
-                  internal[] = "commands for pods, systemd units and `kubectl usher`";
+                  internal[] = "commands for pods, systemd units and `kubectl usher`",
+                  jobs[] = "commands that `init` and the sidecar run as child processes";
 
 const struct command command_table[] = {
     {.name = "status",
@@ -394,6 +395,52 @@ const struct command command_table[] = {
                     "run other commands in it.",
      .usage = "",
      .examples = "etcd-usher errand"},
+    {.name = "ship",
+     .run = command_admin,
+     .admin = &admin_ship_ops,
+     .group = jobs,
+     .summary = "upload the changes of the local etcd, for a continuous backup",
+     .description = "Watch the local etcd, and upload its changes after REVISION to LOCATION as segments. The sidecar "
+                    "runs this with --snapshot-changes. Do not run a second one for the same location.",
+     .usage = "[FLAGS] LOCATION CLUSTER_ID REVISION",
+     .examples = "etcd-usher ship --snapshot-changes=10s s3://backups/prod cdf818194e3a8c32 4711",
+     .settings = SETTINGS_FOR_SHIP,
+     .flags = "snapshot-changes"},
+    {.name = "fetch-snapshot",
+     .run = command_fetch_snapshot,
+     .group = jobs,
+     .summary = "download the snapshot that a new cluster bootstraps from",
+     .description = "Download the newest snapshot in LOCATION, apply the later changes of a continuous backup, and "
+                    "save the result as FILE. The agent runs this for --restore-from. To get a copy for yourself, use "
+                    "`snapshot --write`.",
+     .usage = "[FLAGS] LOCATION FILE",
+     .examples = "etcd-usher fetch-snapshot s3://backups/prod backup.db",
+     .settings = SETTINGS_FOR_FETCH,
+     .flags = "reset-root-password"},
+    {.name = "find-snapshot",
+     .run = command_find_snapshot,
+     .group = jobs,
+     .summary = "print the newest snapshot of a cluster, as JSON",
+     .description =
+         "Print the newest snapshot in LOCATION of the first cluster in CLUSTER_IDS, or else of the clusters "
+         "after it, which it has replaced. Print nothing if there is none. The agent runs this during an "
+         "outage, to advise a restore.",
+     .usage = "[FLAGS] LOCATION CLUSTER_IDS",
+     .examples = "etcd-usher find-snapshot s3://backups/prod cdf818194e3a8c32",
+     .settings = SETTINGS_FOR_FETCH,
+     .flags = "timeout"},
+    {.name = "apply-users",
+     .run = command_admin,
+     .admin = &admin_apply_users_ops,
+     .group = jobs,
+     .summary = "make etcd's application users match --users-file",
+     .description = "Create, update and delete application users through the local etcd, until they match "
+                    "--users-file. With take-over, also adopt the users of another owner that have the same password. "
+                    "The sidecar runs this whenever the file changes.",
+     .usage = "[FLAGS] [take-over]",
+     .examples = "etcd-usher apply-users --users-file=/etc/etcd/users.json",
+     .settings = SETTINGS_FOR_APPLY_USERS,
+     .flags = "users-file"},
 };
 const size_t command_count = sizeof command_table / sizeof command_table[0];
 

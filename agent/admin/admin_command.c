@@ -7,7 +7,6 @@
 
 #include "usher/admin/admin.h"
 #include "usher/admin/entry_points.h"
-#include "usher/backup/entry_points.h"
 #include "usher/cli/command.h"
 #include "usher/world/real_world.h"
 
@@ -60,32 +59,20 @@ static enum usher_exit run(struct parts *parts, const struct settings *settings,
     return result;
 }
 
-/* An operand selects it, because every flag can also come from the pod's environment. */
-static bool is_shipper(const struct settings *settings)
-{
-    return settings->is_scheduled && settings->operand_count == 2 &&
-           strncmp(settings->operands[1], SHIPPER_OPERAND_PREFIX, strlen(SHIPPER_OPERAND_PREFIX)) == 0;
-}
-
 static enum usher_exit run_command(const struct command *command, const struct settings *settings, const char *name)
 {
-    const struct admin_ops *ops = is_shipper(settings) ? &admin_ship_ops : command->admin;
     struct admin_ops retire = admin_remove_member_ops;
     struct parts *parts = calloc(1, sizeof *parts);
     struct usher_error err = {.text = "out of memory"};
     enum usher_exit result = USHER_EXIT_FAILED;
-    char before[64];
 
     /* The kubectl plugins call `retire`, and hide the line that starts with this phrase. */
     retire.done_prefix = "who was to go is out: ";
     command_harden();
     if (parts != NULL)
-        result = run(parts, settings, strcmp(name, "retire") == 0 ? &retire : ops, &err);
+        result = run(parts, settings, strcmp(name, "retire") == 0 ? &retire : command->admin, &err);
     free(parts);
-    snprintf(before, sizeof before, "etcd-usher %s: ", name);
-    if (result != USHER_EXIT_DONE)
-        message_print(stderr, before, &err.message, "");
-    return result;
+    return command_report(name, result, &err);
 }
 
 enum usher_exit command_admin(const struct command *command, int argc, char *argv[])

@@ -66,15 +66,23 @@ void admin_redirect_progress(struct admin_command *admin, bool output_carries_da
         admin->print = print_to_stderr;
 }
 
-void admin_print_json(const struct admin_command *admin, json_t *object)
+void admin_print_job_result(const struct admin_command *admin, json_t *result)
 {
     void (*print_line)(void *self, const char *line) = admin->print_json != NULL ? admin->print_json : admin->print;
-    char *line = admin_wants_json(admin) ? json_dumps(object, JSON_COMPACT) : NULL;
+    char *line = json_dumps(result, JSON_COMPACT);
 
     if (line != NULL)
         print_line(admin->callback_self, line);
     free(line);
-    json_decref(object);
+    json_decref(result);
+}
+
+void admin_print_json(const struct admin_command *admin, json_t *object)
+{
+    if (admin_wants_json(admin))
+        admin_print_job_result(admin, object);
+    else
+        json_decref(object);
 }
 
 void admin_print_result(const struct admin_command *admin, enum usher_exit exit, enum reason reason,

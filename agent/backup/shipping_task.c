@@ -1,10 +1,10 @@
 /* Continuous backup (--snapshot-changes): runs the shipper if it is this member's turn, and tracks how far the cluster
- * can be restored. A separate process watches and uploads (backup/continuous/shipper.c), so this task never waits for
- * the store. */
+ * can be restored. A job watches and uploads (continuous/shipper.c), so this task never waits for the store. */
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
+#include "backup/continuous/shipper_report.h"
 #include "backup/rules/schedule_decision.h"
 #include "usher/backup/entry_points.h"
 #include "usher/backup/rules/shipping_decision.h"
@@ -18,6 +18,8 @@ enum {
     RETRY_MS = 2 * SHIPPING_TURN_MS,
 };
 
+static const struct job ship_job = {.command = "ship"};
+
 struct shipping_memory {
     struct shipping_facts facts;
     struct shipping_others others;
@@ -30,6 +32,7 @@ struct shipping_memory {
 
     /* -- our shipper -- */
     uint64_t started_after;
+    uint64_t reported_failures;
     bool is_stopping;
     bool is_tentative; /* it tries to continue a snapshot from before the first segment, which is no gap if it fails */
     int64_t active_at_ms, retry_at_ms;
@@ -158,25 +161,30 @@ static void poll_shipper(struct shipping_memory *memory, const struct iteration 
 {
     const struct world *world = iteration->usher->world;
     struct shipper_facts *shipper = &memory->facts.shipper;
-    struct shipper_news news = {0};
+    struct shipper_report report;
     struct usher_error err = {0};
+    const json_t *result;
+    enum job_state state = world->jobs.poll(world->self, &ship_job, &result, &err);
+    bool has_uploaded, has_failed;
 
-    world->host.poll_shipper(world->self, &news, &err);
-    if (news.shipped > shipper->position) {
-        shipper->position = news.shipped;
-        merge(memory, (struct shipping_progress){.from = memory->started_after, .shipped = news.shipped});
+    shipper_report_read(result, &report);
+    has_uploaded = report.shipped > shipper->position;
+    has_failed = state == JOB_FAILED || (state == JOB_RUNNING && report.failures > memory->reported_failures);
+    memory->reported_failures = report.failures;
+    if (has_uploaded) {
+        shipper->position = report.shipped;
+        merge(memory, (struct shipping_progress){.from = memory->started_after, .shipped = report.shipped});
     }
-    if (news.shipped > 0 || news.has_failed ||
-        (memory->facts.revision > 0 && memory->facts.revision <= shipper->position))
+    if (has_uploaded || has_failed || (memory->facts.revision > 0 && memory->facts.revision <= shipper->position))
         memory->active_at_ms = now_ms;
-    if (news.cannot_continue) {
+    if (state == JOB_FAILED && report.has_gap) {
         memory->facts.unwatchable = shipper->position;
         log_message(LOG_LEVEL_INFO, NULL, &err.message);
-    } else if (news.has_failed && !memory->is_stopping) {
+    } else if (has_failed && !memory->is_stopping) {
         shipper->is_failing = true;
-        note_failure(memory, iteration, &err.message);
+        note_failure(memory, iteration, state == JOB_FAILED ? &err.message : &report.failure);
     }
-    shipper->is_running = news.is_running;
+    shipper->is_running = state == JOB_RUNNING;
     shipper->stuck_ms = now_ms - memory->active_at_ms;
 }
 
@@ -200,9 +208,13 @@ static void note_gap(const struct shipping_memory *memory, const struct iteratio
 static void start(struct shipping_memory *memory, const struct iteration *iteration, uint64_t after, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
+    char cluster[ID_TEXT_BYTES], revision[24];
+    const char *const arguments[] = {iteration->usher->settings->snapshot_to, cluster, revision, NULL};
     struct usher_error err = {0};
 
-    if (!world->host.begin_shipper(world->self, iteration->cluster, after, &err)) {
+    id_to_hex(iteration->cluster.value, cluster);
+    snprintf(revision, sizeof revision, "%" PRIu64, after);
+    if (!world->jobs.start(world->self, &ship_job, arguments, SHIPPER_LIFE_MS + SHIPPING_UPLOAD_MS, &err)) {
         note_failure(memory, iteration, &err.message);
         return;
     }
@@ -213,6 +225,7 @@ static void start(struct shipping_memory *memory, const struct iteration *iterat
     merge(memory, (struct shipping_progress){.from = after, .shipped = after});
     memory->facts.shipper = (struct shipper_facts){.is_running = true, .position = after};
     memory->started_after = after;
+    memory->reported_failures = 0;
     memory->active_at_ms = now_ms;
     memory->is_stopping = false;
 }
@@ -233,7 +246,7 @@ static void act(struct shipping_memory *memory, const struct iteration *iteratio
     }
     log_info("no longer uploading the changes from this member");
     memory->is_stopping = true;
-    world->host.end_shipper(world->self);
+    world->jobs.stop(world->self, &ship_job);
 }
 
 /* --- snapshots --- */

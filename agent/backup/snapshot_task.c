@@ -1,5 +1,5 @@
 /* Scheduled snapshots (--snapshot-every, --snapshot-to): decides whether one is due and this member takes it, and
- * tracks the result. A separate process reads and uploads it (world.h), so this task never waits. */
+ * tracks the result. A job reads and uploads it, so this task never waits for the store. */
 #include <string.h>
 #include <time.h>
 
@@ -9,9 +9,14 @@
 #include "usher/member/join/observe.h"
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"
+#include "usher/record/record_json.h"
+#include "usher/util/json_fields.h"
 
-/* A valid snapshot may outlast the interval. One that stalls ends much earlier (SNAPSHOT_STALL_MS). */
+/* A valid snapshot may outlast the interval. One that stalls ends much earlier. */
 enum { ASK_MS = 500, WRITE_AGAIN_MS = 60 * 1000, LIMIT_LEAST_MS = 60 * 60 * 1000 };
+
+static const struct job snapshot_job = {
+    .command = "snapshot", .log_label = "scheduled snapshot", .stall_ms = 45 * 1000};
 
 struct snapshot_memory {
     struct taken_snapshot last; /* the newest known successful snapshot, by any member */
@@ -146,7 +151,19 @@ static void cancel_if_blocking(struct snapshot_memory *memory, const struct iter
     memory->etcd_is_unresponsive |=
         schedule_must_abort(now_ms - iteration->quorum_read_at_ms, observe_election_timeout_ms(iteration->usher));
     if (memory->etcd_stops || memory->etcd_is_unresponsive)
-        world->host.end_snapshot(world->self);
+        world->jobs.stop(world->self, &snapshot_job);
+}
+
+/* The command recognizes a restored cluster by its raised revision, which an etcd before 3.5.10 does not have. */
+static void warn_of_shared_location(const struct usher *usher, const json_t *result)
+{
+    const char *line = json_get_text(result, "location_warning");
+    struct message warning;
+
+    if (line == NULL || usher->settings->join.restores)
+        return;
+    message_parse_line(&warning, line);
+    usher_warn(usher, REASON_STORE_SHARED, "SnapshotLocationShared", &warning);
 }
 
 static void check_result(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -154,21 +171,24 @@ static void check_result(struct snapshot_memory *memory, const struct iteration 
     const struct world *world = iteration->usher->world;
     struct taken_snapshot taken = {0};
     struct usher_error err = {0};
-    enum snapshot_progress progress = world->host.poll_snapshot(world->self, &taken, &err);
+    const json_t *result;
+    enum job_state state = world->jobs.poll(world->self, &snapshot_job, &result, &err);
 
-    if (progress == SNAPSHOT_RUNNING) {
+    if (state == JOB_RUNNING) {
         cancel_if_blocking(memory, iteration, now_ms);
         return;
     }
     memory->is_taking = false;
-    /* The command recognizes a restored cluster by its raised revision, which an etcd before 3.5.10 does not have. */
-    if (progress == SNAPSHOT_DONE && err.message.text[0] != '\0' && !iteration->usher->settings->join.restores)
-        usher_warn(iteration->usher, REASON_STORE_SHARED, "SnapshotLocationShared", &err.message);
+    if (state == JOB_DONE && taken_snapshot_read(result, &taken)) {
+        warn_of_shared_location(iteration->usher, result);
+        note_success(memory, iteration, now_ms, &taken);
+        return;
+    }
+    if (state != JOB_FAILED)
+        usher_error_set(&err, "the snapshot process exited without reporting a result");
     if (memory->etcd_is_unresponsive)
         describe_unresponsive(&err.message);
-    if (progress == SNAPSHOT_DONE)
-        note_success(memory, iteration, now_ms, &taken);
-    else if (memory->etcd_stops)
+    if (memory->etcd_stops)
         log_info("cancelled the snapshot because the local etcd is about to stop; another member will take it");
     else
         note_failure(memory, iteration, now_ms, &err.message);
@@ -179,12 +199,15 @@ static void begin(struct snapshot_memory *memory, const struct iteration *iterat
     const struct settings *settings = iteration->usher->settings;
     const struct world *world = iteration->usher->world;
     int64_t limit_ms = settings->snapshot_every_ms > LIMIT_LEAST_MS ? settings->snapshot_every_ms : LIMIT_LEAST_MS;
+    char member[ID_TEXT_BYTES];
+    const char *const arguments[] = {settings->snapshot_to, member, "--output=json", "--scheduled", NULL};
     struct usher_error err = {0};
 
     log_line(LOG_LEVEL_INFO, reason_name(REASON_SCHEDULE_OURS), "%s, to %s", reason_sentence(REASON_SCHEDULE_OURS),
              settings->snapshot_to);
     memory->etcd_stops = memory->etcd_is_unresponsive = false;
-    memory->is_taking = world->host.begin_snapshot(world->self, iteration->id, deadline_in_ms(limit_ms), &err);
+    id_to_hex(iteration->id.value, member);
+    memory->is_taking = world->jobs.start(world->self, &snapshot_job, arguments, limit_ms, &err);
     if (!memory->is_taking)
         note_failure(memory, iteration, now_ms, &err.message);
 }

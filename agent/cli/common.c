@@ -102,15 +102,22 @@ void command_harden(void)
     setrlimit(RLIMIT_CORE, &none);
 }
 
-enum usher_exit command_end(const char *name, enum usher_exit exit, const struct usher_error *err)
+enum usher_exit command_report(const char *name, enum usher_exit exit, const struct usher_error *err)
 {
     char before[64];
+
+    snprintf(before, sizeof before, "etcd-usher %s: ", name);
+    if (exit != USHER_EXIT_DONE)
+        message_print(stderr, before, &err->message, "");
+    return exit;
+}
+
+enum usher_exit command_end(const char *name, enum usher_exit exit, const struct usher_error *err)
+{
     int fd;
 
-    if (exit == USHER_EXIT_DONE)
+    if (command_report(name, exit, err) == USHER_EXIT_DONE)
         return exit;
-    snprintf(before, sizeof before, "etcd-usher %s: ", name);
-    message_print(stderr, before, &err->message, "");
     fd = open("/dev/termination-log", O_WRONLY | O_TRUNC | O_CLOEXEC);
     if (fd >= 0) {
         ssize_t written = write(fd, err->text, strnlen(err->text, sizeof err->text));

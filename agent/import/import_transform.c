@@ -188,7 +188,7 @@ static bool read_pairs(struct import *import, const struct import_nodes *list, c
 /* --- The process --- */
 static bool failed(const struct admin_command *admin, const struct child *child, struct usher_error *err)
 {
-    size_t from = child->errors_bytes > SHOWN_BYTES ? child->errors_bytes - SHOWN_BYTES : 0;
+    size_t from = child->errors.bytes > SHOWN_BYTES ? child->errors.bytes - SHOWN_BYTES : 0;
 
     if (admin->world->clock.is_stopping(admin->world->self))
         return usher_error_set(err, "the import was interrupted while the transformer ran; nothing was written");
@@ -198,8 +198,8 @@ static bool failed(const struct admin_command *admin, const struct child *child,
     }
     usher_error_set(err, "the transformer failed; nothing was written");
     usher_error_seen(err, "%.200s %s%s", admin->settings->transformer,
-                     child->errors_bytes > 0 ? "reported: " : "printed no error, or is not executable",
-                     child->errors + from);
+                     child->errors.bytes > 0 ? "reported: " : "printed no error, or is not executable",
+                     child->errors.text + from);
     usher_error_next(err, "fix the transformer, and run the same command again");
     return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
@@ -244,7 +244,7 @@ static bool await_exit(const struct import *import, struct child *child, struct 
 static bool run_program(const struct import *import, struct transformer_files *files, struct usher_error *err)
 {
     const struct admin_command *admin = import->admin;
-    const struct child_files descriptors = {files->input.fd, files->output.fd};
+    const struct child_options options = {.input_fd = files->input.fd, .output_fd = files->output.fd};
     char program[PATH_BYTES];
     char *const argv[] = {program, NULL};
     struct child *child = calloc(1, sizeof *child);
@@ -253,7 +253,7 @@ static bool run_program(const struct import *import, struct transformer_files *f
     snprintf(program, sizeof program, "%s", admin->settings->transformer);
     if (child == NULL)
         return usher_error_set(err, "out of memory");
-    succeeded = child_start_on(child, program, argv, environ, &descriptors, admin->deadline, err) &&
+    succeeded = child_start(child, program, argv, environ, &options, admin->deadline, err) &&
                 await_exit(import, child, files, err) && (child_succeeded(child) || failed(admin, child, err));
     free(child);
     return succeeded;

@@ -169,6 +169,8 @@ static bool no_space_handle(struct no_space_memory *memory, const struct iterati
 /* --- the schedule --- */
 enum { POLL_AGAIN_MS = 60 * 1000, LIMIT_MS = 2 * 60 * 60 * 1000 };
 
+static const struct job defrag_job = {.command = "defrag"};
+
 struct defrag_schedule_memory {
     int64_t leads_since_ms; /* 0 = our member is not the leader */
     int64_t began_at_ms;    /* start of the last defragmentation; 0 = none */
@@ -189,15 +191,16 @@ static void check_result(struct defrag_schedule_memory *memory, const struct ite
 {
     const struct world *world = iteration->usher->world;
     struct usher_error err = {0};
-    enum tri is_done = world->host.poll_defrag(world->self, &err);
+    const struct json_t *unused;
+    enum job_state state = world->jobs.poll(world->self, &defrag_job, &unused, &err);
 
-    if (is_done == TRI_UNKNOWN)
+    if (state == JOB_RUNNING)
         return;
     memory->is_defragmenting = false;
-    if (is_done == TRI_YES) {
+    if (state == JOB_DONE)
         log_info("defragmentation finished");
+    if (state != JOB_FAILED)
         return;
-    }
     message_prepend(&err.message, "defragmentation failed: ");
     log_message(LOG_LEVEL_WARN, NULL, &err.message);
     usher_event(iteration->usher, true, "ShrinkFailed", &err.message);
@@ -209,7 +212,7 @@ static void begin(struct defrag_schedule_memory *memory, const struct iteration 
     struct usher_error err = {0};
 
     memory->began_at_ms = now_ms;
-    memory->is_defragmenting = world->host.begin_defrag(world->self, deadline_in_ms(LIMIT_MS), &err);
+    memory->is_defragmenting = world->jobs.start(world->self, &defrag_job, (const char *const[]){NULL}, LIMIT_MS, &err);
     if (memory->is_defragmenting)
         log_info("defragmenting all members, one at a time");
     else

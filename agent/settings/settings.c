@@ -10,12 +10,12 @@
 #include "usher/util/age_key.h"
 #include "usher/util/typed_text.h"
 
-/* For each command: the rows of the table that apply, and its positional arguments. */
+/* For each profile: the rows of the table that apply, and its positional arguments. */
 static const struct {
     int rows;
     size_t arguments_max;
     const char *usage; /* of its positional arguments */
-} commands[] = {
+} profiles[] = {
     [SETTINGS_FOR_INIT] = {FOR_INIT, 0, ""},
     [SETTINGS_FOR_SIDECAR] = {FOR_SIDECAR, 0, ""},
     [SETTINGS_FOR_LEAVE] = {FOR_CLIENT, 0, ""},
@@ -36,11 +36,14 @@ static const struct {
     [SETTINGS_FOR_PREFLIGHT] = {FOR_INIT | FOR_PREFLIGHT, 0, ""},
     [SETTINGS_FOR_UNDELETE] = {FOR_READER | FOR_UNDELETE, 1, " [KEY]"},
     [SETTINGS_FOR_CHANGES] = {FOR_READER | FOR_CHANGES, 1, " [KEY]"},
+    [SETTINGS_FOR_SHIP] = {FOR_READER | FOR_SHIP, 3, " LOCATION CLUSTER_ID REVISION"},
+    [SETTINGS_FOR_FETCH] = {FOR_FETCH, 2, " LOCATION FILE|CLUSTER_IDS"},
+    [SETTINGS_FOR_APPLY_USERS] = {FOR_READER | FOR_APPLY_USERS, 1, " [take-over]"},
 };
 
 bool setting_is_for(enum settings_command command, const struct setting *setting)
 {
-    return (setting->commands & commands[command].rows) != 0;
+    return (setting->commands & profiles[command].rows) != 0;
 }
 
 /* These are meant for one run. As variables of a pod they would change every backup, restore or undelete. */
@@ -236,12 +239,12 @@ static void take_argument(enum settings_command command, const char *word, struc
 {
     if (age_has_private_key(word))
         settings_problem(problems, AGE_PRIVATE_KEY_REFUSAL);
-    else if (commands[command].arguments_max == 0)
+    else if (profiles[command].arguments_max == 0)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes only flags%s", SHOWN_BYTES, word,
                          strstr(word, "://") != NULL ? "; separate URLs with commas" : "");
-    else if (settings->operand_count >= commands[command].arguments_max)
+    else if (settings->operand_count >= profiles[command].arguments_max)
         settings_problem(problems, "unexpected argument \"%.*s\": this command takes%s", SHOWN_BYTES, word,
-                         commands[command].usage);
+                         profiles[command].usage);
     else
         settings->operands[settings->operand_count++] = word;
 }
@@ -351,7 +354,7 @@ static bool uses_record(enum settings_command command, const struct settings *se
     if (command == SETTINGS_FOR_CHANGES || (is_snapshot && settings->history.write_to[0] != '\0'))
         return false;
     if (!is_snapshot && command != SETTINGS_FOR_TRANSFER_LEADER && command != SETTINGS_FOR_DEFRAG &&
-        command != SETTINGS_FOR_IMPORT_V2 && command != SETTINGS_FOR_UNDELETE)
+        command != SETTINGS_FOR_IMPORT_V2 && command != SETTINGS_FOR_UNDELETE && command != SETTINGS_FOR_SHIP)
         return true;
     if (is_snapshot && (settings->only_checks || settings->only_lists ||
                         (strncmp(target, "s3:", 3) != 0 && strncmp(target, "file:", 5) != 0)))

@@ -36,18 +36,23 @@ enum {
     FOR_SECRETS = 1 << 17,
     FOR_UNDELETE = 1 << 18,
     FOR_CHANGES = 1 << 19,
+    FOR_SHIP = 1 << 20,
+    FOR_FETCH = 1 << 21,
+    FOR_APPLY_USERS = 1 << 22,
     FOR_HISTORY = FOR_UNDELETE | FOR_CHANGES,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
     FOR_ETCD = FOR_AGENT | FOR_ADMIN | FOR_READER, /* commands that connect to etcd */
     /* Commands that need to know the local StatefulSet. */
     FOR_SET = FOR_AGENT | FOR_REMOVE_MEMBER | FOR_MIGRATE | FOR_RESCUE | FOR_REPLACE,
     FOR_PLAN = FOR_AGENT | FOR_CLIENT,
-    FOR_VOLUME = FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES | FOR_HISTORY, /* commands that use the data directory */
-    FOR_STORE = FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY, /* commands that write or read snapshots in S3 */
+    FOR_VOLUME =
+        FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES | FOR_HISTORY | FOR_SHIP, /* commands that use the data directory */
+    FOR_STORE =
+        FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY | FOR_SHIP | FOR_FETCH, /* commands that write or read snapshots in S3 */
     /* Commands that can print their result as JSON. */
     FOR_REPORT = FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_DEFRAG | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE |
                  FOR_RESCUE | FOR_MIGRATE | FOR_REPLACE | FOR_HISTORY,
-    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ADMIN | FOR_READER | FOR_SECRETS,
+    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ADMIN | FOR_READER | FOR_SECRETS | FOR_FETCH,
 };
 
 enum value_kind {

@@ -127,7 +127,7 @@ static void reset_stale_tasks(struct sidecar *sidecar)
     if (!sidecar->tasks_are_stale)
         return;
     sidecar->tasks_are_stale = false;
-    world->host.abandon_commands(world->self);
+    world->jobs.abandon_all(world->self);
     for (size_t i = 0; i < TASKS; i++) {
         if (is_pod_task(tasks[i].task) || sidecar->memory[i] == NULL)
             continue;

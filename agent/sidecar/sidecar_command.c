@@ -71,9 +71,12 @@ static void publish(void *self, const struct sidecar *sidecar)
     trim_heap(parts);
 }
 
+/* The loop calls this between iterations, when no task holds the result of a job. */
 static bool take_poke(void *self)
 {
     struct parts *parts = self;
+
+    real_world_tend_jobs(&parts->real);
     return wake_take_poke(parts->wake);
 }
 
@@ -107,7 +110,6 @@ static bool start(struct parts *parts, struct usher_error *err)
         return false;
     if (!cluster_poll_start(settings, parts->board, &parts->poller, err))
         return false;
-    parts->real.never_fetches = !settings->with_init;
     if (settings->with_init && wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
         !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err)))
         return false;

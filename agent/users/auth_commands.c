@@ -95,7 +95,7 @@ static enum usher_exit run_enable_auth(const struct settings *settings, const ch
         etcd_client_done(client);
     }
     free(client);
-    return command_end(name, result, &err);
+    return command_report(name, result, &err);
 }
 
 enum usher_exit command_enable_auth(const struct command *command, int argc, char *argv[])

@@ -5,10 +5,14 @@
 #include "usher/member/tasks/task.h"
 #include "usher/users/entry_points.h"
 
-enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_MS = 3000 };
+enum { CHECK_EVERY_MS = 60 * 1000, CHECK_SOON_MS = 5000, CALL_MS = 1000, ENABLE_LIMIT_MS = 60 * 1000 };
+
+/* etcd hashes the password with bcrypt, which can take seconds. */
+static const struct job enable_job = {.command = "enable-auth"};
 
 struct auth_memory {
     int64_t check_at_ms;
+    bool is_enabling;        /* the job runs */
     enum tri is_enabled;     /* the last known state */
     enum auth_action action; /* the one that `warning` explains */
     struct message warning;
@@ -18,24 +22,6 @@ static enum tri check(const struct usher *usher)
 {
     return usher->world->maintenance.auth_is_enabled(usher->world->self, usher->settings->local_endpoint,
                                                      deadline_in_ms(CALL_MS));
-}
-
-/* Returns the state afterwards. If that is TRI_NO, `problem` says why. Another member may do the same concurrently. */
-static enum tri enable(const struct iteration *iteration, struct usher_error *problem)
-{
-    struct usher *usher = iteration->usher;
-    bool is_done;
-    enum tri is_enabled;
-
-    usher_error_set(problem, "authentication was disabled again right after it was enabled");
-    is_done = usher->world->maintenance.enable_auth(usher->world->self, usher->settings->local_endpoint,
-                                                    deadline_in_ms(ENABLE_MS), problem);
-    is_enabled = check(usher);
-    if (is_done && is_enabled == TRI_YES) {
-        log_info("enabled etcd's authentication; the user %s has the root role", usher->settings->tls.user);
-        usher_event_text(usher, false, "AuthEnabled", "etcd's authentication was enabled");
-    }
-    return is_enabled;
 }
 
 /* A newer set record may end a wait, or show that there is one. */
@@ -84,12 +70,61 @@ static void warn(struct auth_memory *memory, const struct usher *usher, const st
     usher_warn(usher, REASON_AUTH_DISABLED, "AuthDisabled", warning);
 }
 
+static void note_state(struct auth_memory *memory, const struct iteration *iteration, enum auth_action action,
+                       enum tri is_enabled, const struct usher_error *problem)
+{
+    memory->check_at_ms = iteration_now_ms(iteration) + (is_enabled == TRI_YES ? CHECK_EVERY_MS : CHECK_SOON_MS);
+    if (is_enabled == TRI_UNKNOWN || (is_enabled == memory->is_enabled && action == memory->action))
+        return;
+    memory->action = action;
+    if (is_enabled == TRI_NO) {
+        warn(memory, iteration->usher, problem);
+    } else if (memory->is_enabled == TRI_NO) {
+        message_clear(&memory->warning);
+        log_info("etcd's authentication is now enabled");
+    }
+    memory->is_enabled = is_enabled;
+}
+
+/* Another member may do the same concurrently, so a failure counts only if authentication is still disabled. */
+static void follow_enabling(struct auth_memory *memory, const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+    struct usher_error problem = {0};
+    const struct json_t *unused;
+    enum job_state state = usher->world->jobs.poll(usher->world->self, &enable_job, &unused, &problem);
+
+    if (state == JOB_RUNNING)
+        return;
+    memory->is_enabling = false;
+    if (state == JOB_DONE) {
+        log_info("enabled etcd's authentication; the user %s has the root role", usher->settings->tls.user);
+        usher_event_text(usher, false, "AuthEnabled", "etcd's authentication was enabled");
+    }
+    note_state(memory, iteration, AUTH_ENABLE, state == JOB_DONE ? TRI_YES : check(usher), &problem);
+}
+
+static void check_and_act(struct auth_memory *memory, const struct iteration *iteration, struct auth_facts *facts)
+{
+    const struct world *world = iteration->usher->world;
+    struct usher_error problem = {0};
+    enum auth_action action;
+
+    facts->is_enabled = check(iteration->usher);
+    if (auth_wait_is_over(facts))
+        end_wait(iteration, facts);
+    action = decide(iteration, facts);
+    memory->is_enabling =
+        action == AUTH_ENABLE &&
+        world->jobs.start(world->self, &enable_job, (const char *const[]){NULL}, ENABLE_LIMIT_MS, &problem);
+    if (!memory->is_enabling)
+        note_state(memory, iteration, action, facts->is_enabled, &problem);
+}
+
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct auth_memory *memory = own;
     const struct usher *usher = iteration->usher;
-    int64_t now_ms = iteration_now_ms(iteration);
-    struct usher_error problem = {0};
     struct auth_facts facts = {
         .has_credentials = usher->settings->tls.user[0] != '\0',
         .may_enable = usher->settings->enables_auth,
@@ -99,27 +134,11 @@ static void run_iteration(void *own, const struct iteration *iteration)
         .view = &usher->view,
         .record = &usher->record,
     };
-    enum auth_action action;
-    enum tri is_enabled;
 
-    if (!auth_is_monitored(&facts) || now_ms < memory->check_at_ms)
-        return;
-    facts.is_enabled = check(usher);
-    if (auth_wait_is_over(&facts))
-        end_wait(iteration, &facts);
-    action = decide(iteration, &facts);
-    is_enabled = action == AUTH_ENABLE ? enable(iteration, &problem) : facts.is_enabled;
-    memory->check_at_ms = now_ms + (is_enabled == TRI_YES ? CHECK_EVERY_MS : CHECK_SOON_MS);
-    if (is_enabled == TRI_UNKNOWN || (is_enabled == memory->is_enabled && action == memory->action))
-        return;
-    memory->action = action;
-    if (is_enabled == TRI_NO) {
-        warn(memory, usher, &problem);
-    } else if (memory->is_enabled == TRI_NO) {
-        message_clear(&memory->warning);
-        log_info("etcd's authentication is now enabled");
-    }
-    memory->is_enabled = is_enabled;
+    if (memory->is_enabling)
+        follow_enabling(memory, iteration);
+    else if (auth_is_monitored(&facts) && iteration_now_ms(iteration) >= memory->check_at_ms)
+        check_and_act(memory, iteration, &facts);
 }
 
 static void report(const void *own, struct report *out)

@@ -8,7 +8,6 @@
 #include "usher/io/etcd_json.h"
 #include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
-#include "usher/util/log.h"
 
 #define ROLE_PREFIX "etcd-usher/"
 
@@ -259,7 +258,7 @@ static void announce(const struct user *user, enum user_action action)
              : action == USER_DELETE_ROLE  ? "deleted the role of"
                                            : "updated the role of",
              user->name);
-    log_info("%s", text);
+    fprintf(stderr, JOB_INFO_PREFIX "%s\n", text);
     usher_event_text(user->sync->usher, false, "UserApplied", text);
 }
 

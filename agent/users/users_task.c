@@ -1,28 +1,29 @@
-/* Applies --users-file to etcd (docs/design.md, Application users). A pass handles one user in each iteration: first
- * the listed ones, then ours that are no longer listed. Between passes, this task sends nothing to etcd. */
-#include <openssl/crypto.h>
+/* Decides when --users-file is applied to etcd, and reports the result. A job makes each pass (apply_users.c). This
+ * task itself sends nothing to etcd. */
 #include <string.h>
 
-#include "user_sync.h"
+#include "apply_users.h"
 #include "users/rules/auth_decision.h"
 #include "usher/member/tasks/task.h"
 #include "usher/users/entry_points.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/text_file.h"
 
-enum { FILE_BYTES = 256 * 1024, STEP_MS = 5000, NEXT_STEP_MS = 50, RETRY_MS = 5000, RECHECK_MS = 60 * 1000 };
+enum { RETRY_MS = 5000, RECHECK_MS = 60 * 1000 };
+
+static const struct job users_job = {.command = "apply-users", .stall_ms = 2 * APPLY_USER_MS};
+
+/* What a pass depends on. A change stops the running pass, and starts another. */
+struct pass_inputs {
+    uint64_t file_stamp; /* 0 = there is no file, or another agent applies it */
+    uint64_t raft_term;  /* another member may have led between two polls */
+    enum tri auth_is_enabled;
+};
 
 struct users_memory {
-    /* What the last pass started from. A change starts another. */
-    uint64_t file_stamp;
-    uint64_t raft_term; /* another member may have led between two polls */
-    enum tri auth_is_enabled;
-
-    bool is_running, awaits_owner;
-    size_t next;           /* the position of the next user in the file */
+    struct pass_inputs inputs; /* of the last pass; zeroed = that pass is outdated */
+    bool is_running, takes_over, awaits_owner;
     int64_t again_at_ms;   /* of the next pass, after a problem; 0 = none */
-    enum reason problem;   /* the first of this pass */
-    struct message found;  /* describes it */
     bool failed_last_time; /* a call of the previous pass failed */
     struct message warning;
 };
@@ -34,145 +35,104 @@ static bool is_responsible(const struct iteration *iteration)
            (iteration_is_leader(iteration) || !set_record_has_id(&iteration->usher->record, iteration->own.leader));
 }
 
-/* Returns NULL with err set. jansson's error is not quoted, because it may contain a password. */
-static json_t *read_file(const char *path, struct usher_error *err)
+static bool inputs_equal(const struct pass_inputs *a, const struct pass_inputs *b)
 {
-    struct bounded_text text = {.max_bytes = FILE_BYTES};
-    json_t *file = NULL;
-
-    usher_error_set(err, "%s is missing", path);
-    if (text_file_read(path, FILE_BYTES, &text, err) == TEXT_FILE_READ) {
-        const char *owner;
-        file = json_loads(bounded_text_c(&text), JSON_REJECT_DUPLICATES, NULL);
-        owner = json_get_text(file, "owner");
-        if (owner == NULL || strlen(owner) >= NAME_BYTES || !json_is_object(json_object_get(file, "users"))) {
-            usher_error_set(err, "%s is not a JSON object with `owner` and `users`", path);
-            json_decref(file);
-            file = NULL;
-        }
-    }
-    if (text.data != NULL)
-        OPENSSL_cleanse(text.data, text.length_bytes);
-    bounded_text_done(&text);
-    return file;
-}
-
-static const char *name_at(json_t *users, size_t position)
-{
-    void *entry = json_object_iter(users);
-
-    for (size_t i = 0; i < position && entry != NULL; i++)
-        entry = json_object_iter_next(users, entry);
-    return entry != NULL ? json_object_iter_key(entry) : NULL;
-}
-
-/* A failure takes precedence over a refusal, because it is retried sooner. */
-static void note_problem(struct users_memory *memory, enum reason reason, const char *name,
-                         const struct usher_error *err)
-{
-    if (memory->problem == REASON_USERS_NOT_APPLIED ||
-        (memory->problem != REASON_UNKNOWN && reason != REASON_USERS_NOT_APPLIED))
-        return;
-    memory->problem = reason;
-    message_set_reason(&memory->found, reason);
-    if (name[0] != '\0')
-        message_seen(&memory->found, "the user %.100s%s", name, err != NULL ? ": " : "");
-    if (err != NULL)
-        message_seen(&memory->found, "%.400s", err->text);
-}
-
-/* Returns false if etcd's state is unknown afterwards. */
-static bool apply_user(struct users_memory *memory, const struct user_sync *sync, const char *name)
-{
-    enum user_action action = USER_LEAVE;
-    bool is_done = strlen(name) < NAME_BYTES && strchr(name, '/') == NULL
-                       ? user_sync_apply(sync, name, &action)
-                       : usher_error_set(sync->err, "the name is too long, or contains a slash");
-
-    if (!is_done)
-        note_problem(memory, REASON_USERS_NOT_APPLIED, name, sync->err);
-    else if (action == USER_REFUSE_FOREIGN || action == USER_REFUSE_PASSWORD)
-        note_problem(memory, action == USER_REFUSE_FOREIGN ? REASON_USER_NOT_OURS : REASON_USER_PASSWORD_DIFFERS, name,
-                     NULL);
-    memory->awaits_owner |= action == USER_AWAIT_OWNER && !sync->has_only_our_voters;
-    return is_done;
-}
-
-/* Returns true if the pass goes on. */
-static bool run_step(struct users_memory *memory, const struct usher *usher, bool has_only_our_voters)
-{
-    struct usher_error err = {0};
-    json_t *file = read_file(usher->settings->users_file, &err), *users = json_object_get(file, "users");
-    const struct user_sync sync = {
-        usher, json_get_text(file, "owner"), users, has_only_our_voters, deadline_in_ms(STEP_MS), &err};
-    const char *name = name_at(users, memory->next++);
-    char unlisted[NAME_BYTES];
-    bool goes_on = name != NULL;
-
-    if (name != NULL)
-        (void)apply_user(memory, &sync, name);
-    else if (file != NULL && user_sync_find_unlisted(&sync, unlisted))
-        goes_on = unlisted[0] != '\0' && apply_user(memory, &sync, unlisted);
-    else
-        note_problem(memory, REASON_USERS_NOT_APPLIED, "", &err);
-    json_decref(file);
-    return goes_on;
+    return a->file_stamp == b->file_stamp && a->raft_term == b->raft_term && a->auth_is_enabled == b->auth_is_enabled;
 }
 
 /* One failure is no cause for a warning: another agent may have made the same change first. */
-static void end_pass(struct users_memory *memory, const struct iteration *iteration)
+static void note_problem(struct users_memory *memory, const struct iteration *iteration, enum reason problem,
+                         const struct message *message)
 {
-    bool has_failed = memory->problem == REASON_USERS_NOT_APPLIED;
+    bool has_failed = problem == REASON_USERS_NOT_APPLIED, is_first_failure = has_failed && !memory->failed_last_time;
 
-    memory->is_running = false;
-    if (memory->problem == REASON_UNKNOWN) {
-        message_clear(&memory->warning);
-    } else {
-        memory->again_at_ms =
-            iteration_now_ms(iteration) + (has_failed && !memory->failed_last_time ? RETRY_MS : RECHECK_MS);
-        if ((!has_failed || memory->failed_last_time) && strcmp(memory->warning.text, memory->found.text) != 0) {
-            memory->warning = memory->found;
-            usher_warn(iteration->usher, memory->problem, "UserNotApplied", &memory->warning);
-        }
-    }
     memory->failed_last_time = has_failed;
+    memory->again_at_ms = iteration_now_ms(iteration) + (is_first_failure ? RETRY_MS : RECHECK_MS);
+    if (is_first_failure || strcmp(memory->warning.text, message->text) == 0)
+        return;
+    memory->warning = *message;
+    usher_warn(iteration->usher, problem, "UserNotApplied", &memory->warning);
+}
+
+/* `result` is NULL if the job did not get as far as printing one. */
+static void note_failure(struct users_memory *memory, const struct iteration *iteration, const json_t *result,
+                         const struct usher_error *err)
+{
+    static const enum reason problems[] = {REASON_USERS_NOT_APPLIED, REASON_USER_NOT_OURS,
+                                           REASON_USER_PASSWORD_DIFFERS};
+    struct message message;
+
+    for (size_t i = 0; i < sizeof problems / sizeof problems[0]; i++)
+        if (json_text_is(result, "problem", reason_name(problems[i]))) {
+            note_problem(memory, iteration, problems[i], &err->message);
+            return;
+        }
+    message_set_reason(&message, REASON_USERS_NOT_APPLIED);
+    message_seen(&message, "%.400s", err->text);
+    note_problem(memory, iteration, REASON_USERS_NOT_APPLIED, &message);
+}
+
+static void follow_pass(struct users_memory *memory, const struct iteration *iteration)
+{
+    const struct world *world = iteration->usher->world;
+    bool is_outdated = memory->inputs.file_stamp == 0;
+    struct usher_error err = {0};
+    const json_t *result;
+    enum job_state state;
+
+    if (is_outdated)
+        world->jobs.stop(world->self, &users_job);
+    state = world->jobs.poll(world->self, &users_job, &result, &err);
+    memory->is_running = state == JOB_RUNNING;
+    if (memory->is_running || is_outdated)
+        return;
+    memory->awaits_owner = json_is_true(json_object_get(result, "awaits_owner"));
+    if (state != JOB_DONE) {
+        note_failure(memory, iteration, result, &err);
+        return;
+    }
+    memory->failed_last_time = false;
+    message_clear(&memory->warning);
+}
+
+static void begin_pass(struct users_memory *memory, const struct iteration *iteration, const struct pass_inputs *inputs,
+                       bool takes_over)
+{
+    const struct world *world = iteration->usher->world;
+    const char *const arguments[] = {takes_over ? APPLY_USERS_TAKE_OVER : NULL, NULL};
+    struct usher_error err = {0};
+
+    memory->inputs = *inputs;
+    memory->takes_over = takes_over;
+    memory->awaits_owner = false;
+    memory->again_at_ms = 0;
+    memory->is_running = world->jobs.start(world->self, &users_job, arguments, 0, &err);
+    if (!memory->is_running)
+        note_failure(memory, iteration, NULL, &err);
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct users_memory *memory = own;
     const struct usher *usher = iteration->usher;
-    uint64_t file_stamp = text_file_stamp(usher->settings->users_file);
-    enum tri auth_is_enabled;
-    bool has_only_our_voters;
-
     /* A missing file is not an empty list: the kubelet mounts an empty directory until the Secret exists. */
-    if (file_stamp == 0 || !is_responsible(iteration)) {
+    const struct pass_inputs inputs = {.file_stamp =
+                                           is_responsible(iteration) ? text_file_stamp(usher->settings->users_file) : 0,
+                                       .raft_term = iteration->own.raft_term,
+                                       .auth_is_enabled = iteration_last_status(iteration)->auth_is_enabled};
+    bool may_take_over = auth_has_only_our_voters(&(struct auth_facts){.view = &usher->view, .record = &usher->record});
+
+    if (!inputs_equal(&inputs, &memory->inputs) || (memory->is_running && memory->takes_over && !may_take_over))
+        memory->inputs = (struct pass_inputs){0};
+    if (memory->is_running)
+        follow_pass(memory, iteration);
+    if (inputs.file_stamp == 0)
         message_clear(&memory->warning);
-        memory->file_stamp = 0; /* another agent may apply an older file meanwhile */
+    if (inputs.file_stamp == 0 || memory->is_running)
         return;
-    }
-    auth_is_enabled = iteration_last_status(iteration)->auth_is_enabled;
-    has_only_our_voters =
-        auth_has_only_our_voters(&(struct auth_facts){.view = &usher->view, .record = &usher->record});
-    if (file_stamp != memory->file_stamp || iteration->own.raft_term != memory->raft_term ||
-        auth_is_enabled != memory->auth_is_enabled || (memory->awaits_owner && has_only_our_voters) ||
-        (memory->again_at_ms != 0 && iteration_now_ms(iteration) >= memory->again_at_ms)) {
-        memory->file_stamp = file_stamp;
-        memory->raft_term = iteration->own.raft_term;
-        memory->auth_is_enabled = auth_is_enabled;
-        memory->is_running = true;
-        memory->awaits_owner = false;
-        memory->next = 0;
-        memory->again_at_ms = 0;
-        memory->problem = REASON_UNKNOWN;
-    }
-    if (!memory->is_running)
-        return;
-    if (run_step(memory, usher, has_only_our_voters))
-        iteration_again_in(iteration, NEXT_STEP_MS);
-    else
-        end_pass(memory, iteration);
+    if (memory->inputs.file_stamp == 0 || (memory->awaits_owner && may_take_over) ||
+        (memory->again_at_ms != 0 && iteration_now_ms(iteration) >= memory->again_at_ms))
+        begin_pass(memory, iteration, &inputs, may_take_over);
 }
 
 static void report(const void *own, struct report *out)

@@ -12,6 +12,8 @@
 #include <unistd.h>
 
 enum { NICENESS = 10, NOT_STARTED = 127, DESCRIPTORS_MAX = 65536 };
+/* One call reads at most what a full pipe holds, so that a child which never stops writing cannot hold the caller. */
+enum { PIECE_BYTES = 1024, PIECES_MAX = 128 };
 
 /* --- Between fork() and exec(): only async-signal-safe calls, because other threads may have held locks --- */
 /* Not all sockets that libraries open have close-on-exec set. */
@@ -24,7 +26,7 @@ static void close_others(void)
 }
 
 static _Noreturn void exec_child(const char *path, char *const argv[], char *const environment[], const int fds[3],
-                                 pid_t parent)
+                                 uint64_t memory_bytes, pid_t parent)
 {
     sigset_t none;
     int input_fd = fds[0] >= 0 ? fds[0] : open("/dev/null", O_RDONLY);
@@ -35,6 +37,8 @@ static _Noreturn void exec_child(const char *path, char *const argv[], char *con
         sigprocmask(SIG_SETMASK, &none, NULL) != 0)
         _exit(NOT_STARTED);
     close_others();
+    if (memory_bytes > 0) /* this fails only if the inherited limit is lower */
+        (void)setrlimit(RLIMIT_DATA, &(struct rlimit){memory_bytes, memory_bytes});
     (void)setpriority(PRIO_PROCESS, 0, NICENESS); /* etcd has priority */
     execvpe(path, argv, environment);
     _exit(NOT_STARTED);
@@ -48,8 +52,8 @@ static void close_pipe(int fds[2])
             close(fds[i]);
 }
 
-bool child_start_on(struct child *child, const char *path, char *const argv[], char *const environment[],
-                    const struct child_files *files, struct deadline deadline, struct usher_error *err)
+bool child_start(struct child *child, const char *path, char *const argv[], char *const environment[],
+                 const struct child_options *options, struct deadline deadline, struct usher_error *err)
 {
     int output[2] = {-1, -1}, errors[2] = {-1, -1};
     pid_t parent = getpid(), pid = -1;
@@ -59,9 +63,10 @@ bool child_start_on(struct child *child, const char *path, char *const argv[], c
         fcntl(errors[0], F_SETFL, O_NONBLOCK) == 0)
         pid = fork();
     if (pid == 0)
-        exec_child(path, argv, environment,
-                   (const int[]){files->input_fd, files->output_fd >= 0 ? files->output_fd : output[1], errors[1]},
-                   parent);
+        exec_child(
+            path, argv, environment,
+            (const int[]){options->input_fd, options->output_fd >= 0 ? options->output_fd : output[1], errors[1]},
+            options->memory_bytes, parent);
     if (pid < 0) {
         usher_error_errno(err, errno, "cannot start a process");
         close_pipe(output);
@@ -70,43 +75,32 @@ bool child_start_on(struct child *child, const char *path, char *const argv[], c
     }
     close(output[1]);
     close(errors[1]);
-    *child = (struct child){.pid = pid, .output_fd = output[0], .errors_fd = errors[0], .deadline = deadline};
+    *child = (struct child){.pid = pid, .output.fd = output[0], .errors.fd = errors[0], .deadline = deadline};
     return true;
 }
 
-bool child_start(struct child *child, const char *path, char *const argv[], char *const environment[],
-                 struct deadline deadline, struct usher_error *err)
+/* The last output matters most, so the oldest is discarded. */
+static void read_stream(struct child_stream *stream)
 {
-    return child_start_on(child, path, argv, environment, &(struct child_files){-1, -1}, deadline, err);
-}
+    const size_t half = sizeof stream->text / 2;
+    ssize_t bytes = 1;
 
-/* The last error output matters most, so the oldest is discarded. */
-static void drop_oldest_errors(struct child *child)
-{
-    size_t half = sizeof child->errors / 2;
-
-    memmove(child->errors, child->errors + half, child->errors_bytes - half);
-    child->errors_bytes -= half;
+    for (size_t i = 0; i < PIECES_MAX && bytes > 0; i++) {
+        if (stream->bytes + PIECE_BYTES >= sizeof stream->text) {
+            stream->bytes -= half;
+            memmove(stream->text, stream->text + half, stream->bytes);
+        }
+        bytes = read(stream->fd, stream->text + stream->bytes, PIECE_BYTES);
+        if (bytes > 0)
+            stream->bytes += (size_t)bytes;
+    }
+    stream->text[stream->bytes] = '\0';
 }
 
 static void read_output(struct child *child)
 {
-    char piece[1024];
-    ssize_t bytes;
-
-    while ((bytes = read(child->output_fd, piece, sizeof piece)) > 0) {
-        size_t free_bytes = sizeof child->output - 1 - child->output_bytes,
-               taken = (size_t)bytes < free_bytes ? (size_t)bytes : free_bytes;
-        memcpy(child->output + child->output_bytes, piece, taken);
-        child->output_bytes += taken;
-    }
-    while ((bytes = read(child->errors_fd, piece, sizeof piece)) > 0) {
-        if (child->errors_bytes + (size_t)bytes >= sizeof child->errors)
-            drop_oldest_errors(child);
-        memcpy(child->errors + child->errors_bytes, piece, (size_t)bytes);
-        child->errors_bytes += (size_t)bytes;
-    }
-    child->output[child->output_bytes] = child->errors[child->errors_bytes] = '\0';
+    read_stream(&child->output);
+    read_stream(&child->errors);
 }
 
 void child_terminate(struct child *child)
@@ -137,30 +131,27 @@ bool child_has_exited(struct child *child)
     if (reaped < 0) /* SIGCHLD is ignored, so the exit status is lost */
         child->status = -1;
     read_output(child);
-    close(child->output_fd);
-    close(child->errors_fd);
+    close(child->output.fd);
+    close(child->errors.fd);
     child->pid = 0;
     return true;
 }
 
-bool child_take_lines(struct child *child, const char *prefix, char *out, size_t out_bytes)
+bool child_take_line(struct child_stream *stream, const char *prefix, char *out, size_t out_bytes)
 {
     size_t prefix_bytes = strlen(prefix);
-    bool has_line = false;
 
-    for (char *line = child->errors, *end; (end = strchr(line, '\n')) != NULL;) {
+    for (char *line = stream->text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
         size_t line_bytes = (size_t)(end - line) + 1;
 
-        if (strncmp(line, prefix, prefix_bytes) != 0) {
-            line += line_bytes;
+        if (strncmp(line, prefix, prefix_bytes) != 0)
             continue;
-        }
-        has_line = true;
         snprintf(out, out_bytes, "%.*s", (int)(line_bytes - 1 - prefix_bytes), line + prefix_bytes);
-        child->errors_bytes -= line_bytes;
-        memmove(line, end + 1, child->errors_bytes - (size_t)(line - child->errors) + 1);
+        stream->bytes -= line_bytes;
+        memmove(line, end + 1, stream->bytes - (size_t)(line - stream->text) + 1);
+        return true;
     }
-    return has_line;
+    return false;
 }
 
 bool child_succeeded(const struct child *child)
@@ -168,7 +159,7 @@ bool child_succeeded(const struct child *child)
     return child->pid == 0 && child->status != -1 && WIFEXITED(child->status) && WEXITSTATUS(child->status) == 0;
 }
 
-static bool wait_for_exit(struct child *child, struct deadline deadline)
+bool child_wait(struct child *child, struct deadline deadline)
 {
     const struct timespec pause = {.tv_nsec = 10 * 1000 * 1000};
 
@@ -184,12 +175,12 @@ bool child_kill(struct child *child, struct deadline deadline)
 {
     if (child->pid != 0)
         (void)kill(child->pid, SIGKILL);
-    return wait_for_exit(child, deadline);
+    return child_wait(child, deadline);
 }
 
 /* A child that is blocked in the kernel, as on a hung volume, must not keep this process from exiting. */
 void child_done(struct child *child)
 {
     child_terminate(child);
-    (void)wait_for_exit(child, deadline_in_ms(2 * CHILD_KILL_AFTER_MS));
+    (void)child_wait(child, deadline_in_ms(2 * CHILD_KILL_AFTER_MS));
 }

@@ -14,13 +14,11 @@ extern const struct network_api network_calls;
 extern const struct agents_api agents_calls;
 extern const struct kube_api kube_calls;
 extern const struct host_api host_calls;
+extern const struct job_api job_calls;
 
 /* Sets `has_kubernetes`. The API is optional, unless the set record is a ConfigMap; then this sets its store too. */
 USHER_MUST_CHECK bool world_init_kube(struct real_world *real, const struct settings *settings,
                                       struct usher_error *err);
 
-/* Implements `fetch_snapshot` of struct host_api. *fetch is initially NULL; the new object borrows `settings`. */
-enum restore_state fetch_snapshot(struct fetch **fetch, const struct settings *settings, const char *path,
-                                  char out_text[RESTORE_STATUS_BYTES]);
-void fetch_free(struct fetch *fetch);                   /* cancels an unfinished download, and waits for the thread */
-void admin_process_free(struct admin_process *process); /* waits for the child to exit; accepts NULL */
+/* Terminates all jobs, and waits for them: for 10 s at most, because one may be blocked in the kernel. */
+void world_free_jobs(struct real_world *real);

@@ -173,6 +173,5 @@ const struct maintenance_api maintenance_calls = {
     .has_v2_keys = etcd_has_v2_keys,
     .raw_request = etcd_client_plain_call,
     .auth_is_enabled = etcd_auth_is_enabled,
-    .enable_auth = etcd_auth_enable,
     .renew_token = etcd_auth_renew_token,
 };

@@ -94,7 +94,7 @@ def children(pod):
 
 
 def shipper_pid(pod):
-    return wait_until(lambda: next((pid for pid, command in children(pod).items() if "changes:" in command), None), "a shipper")
+    return wait_until(lambda: next((pid for pid, command in children(pod).items() if "\0ship\0" in command), None), "a shipper")
 
 
 def snapshots(s3):

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sim.h"
+#include "restore.h"
 #include "stubs/auth_store.h"
 
 enum { CHANGE_PERCENT = 5, DELIVERY_PERCENT = 10, SETTLE_MS = 90 * 1000, QUIET_MS = 70 * 1000, VARIANTS = 3 };
@@ -55,6 +55,7 @@ static void deliver(int slot)
 
 void app_users_tick(void)
 {
+    commands_tick();
     if (!sim_is_calm && rng_percent(CHANGE_PERCENT))
         edition++;
     for (int slot = 0; slot < SLOTS; slot++)

@@ -1,4 +1,4 @@
-/* `etcd-usher restore` and `etcd-usher snapshot` as tasks of their own, with the settings of a pod and --output=json.
+/* Commands such as `etcd-usher restore` as tasks of their own, with the settings of a pod and --output=json.
  */
 #include <stdio.h>
 #include <stdlib.h>

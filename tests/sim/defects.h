@@ -44,8 +44,9 @@ void backup_rules_await(void); /* passes time until every site has shown that it
 int backup_rules_serving_slot(const struct sim_set *site); /* -1 = no pod of the site could back up its cluster */
 
 /* -- shipping.c: continuous backup, R10 and R11 -- */
-void shipping_init(struct world *world);
-void shipping_end(void *self);
+void shipping_start(const struct caller *caller, struct cluster_id cluster, uint64_t after);
+enum job_state shipping_poll(int slot, struct json_t **out_result, struct usher_error *err); /* the caller owns it */
+void shipping_stop(int slot);
 void shipping_note_snapshot(const char *location, struct cluster_id cluster, uint64_t revision);
 void shipping_tick(void);
 void shipping_await(void); /* passes time until every site has one shipper that keeps up */

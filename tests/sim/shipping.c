@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "backup/continuous/shipper_report.h"
 #include "defects.h"
 #include "usher/backup/rules/shipping_decision.h"
 
@@ -18,6 +19,13 @@ static struct range {
     bool is_snapshot;
 } ranges[RANGES_MAX];
 static size_t range_count;
+
+/* What a poll of the job would show. */
+struct shipper_news {
+    bool is_running;
+    uint64_t shipped;
+    bool has_failed, cannot_continue;
+};
 
 static struct shipper {
     struct shipper_news news;
@@ -63,12 +71,10 @@ static bool is_restorable(const char *location, struct cluster_id cluster, uint6
     return false;
 }
 
-static bool begin_shipper(void *self, struct cluster_id cluster, uint64_t after, struct usher_error *err)
+void shipping_start(const struct caller *caller, struct cluster_id cluster, uint64_t after)
 {
-    const struct caller *caller = self;
     const struct sim_process *etcd = &sim_etcd.processes[caller->slot];
 
-    (void)err;
     sim_trace("slot %d ships after revision %" PRIu64, caller->slot, after);
     if (etcd_answers(caller->slot) && etcd_revision(etcd_data(caller->slot)) > after + 2 * SHIPPING_BACKLOG_MAX)
         rules_broken("R11: slot %d starts a watch far behind, at revision %" PRIu64, caller->slot, after);
@@ -78,20 +84,23 @@ static bool begin_shipper(void *self, struct cluster_id cluster, uint64_t after,
         .agent_life = caller->pod->agent_life,
         .etcd_started_at_ms = etcd->started_at_ms,
         .upload_at_ms = sim_now_ms()};
-    return true;
 }
 
-static void poll_shipper(void *self, struct shipper_news *out, struct usher_error *err)
+enum job_state shipping_poll(int slot, json_t **out_result, struct usher_error *err)
 {
-    struct shipper_news *news = &shippers[((const struct caller *)self)->slot].news;
+    const struct shipper_news *news = &shippers[slot].news;
 
-    *out = *news;
-    *news = (struct shipper_news){.is_running = news->is_running};
-    if (out->has_failed)
-        usher_error_set(err, "a simulated failure");
+    *out_result =
+        shipper_report_new(&(struct shipper_report){.shipped = news->shipped, .has_gap = news->cannot_continue});
+    if (news->is_running)
+        return JOB_RUNNING;
+    if (!news->has_failed && !news->cannot_continue)
+        return JOB_DONE;
+    usher_error_set(err, "a simulated failure");
+    return JOB_FAILED;
 }
 
-void shipping_end(void *self) { shippers[((const struct caller *)self)->slot].is_ending = true; }
+void shipping_stop(int slot) { shippers[slot].is_ending = true; }
 
 static void run_shipper(int slot, struct shipper *shipper)
 {
@@ -187,11 +196,4 @@ void shipping_await(void)
     for (int i = 0; i < SETS; i++)
         while (watches[i].served_since_ms != 0 && watches[i].settled_at_ms <= after_ms)
             faults_pass_ms(CHECK_EVERY_MS);
-}
-
-void shipping_init(struct world *world)
-{
-    world->host.begin_shipper = begin_shipper;
-    world->host.poll_shipper = poll_shipper;
-    world->host.end_shipper = shipping_end;
 }

@@ -6,13 +6,9 @@
 #include <time.h>
 
 #include "defects.h"
-#include "usher/backup/entry_points.h"
 #include "usher/member/restore/rules/rescue_decision.h"
-#include "usher/record/record_json.h"
 
 enum { STREAM_MS = 3000 };
-
-static struct pod_command *scheduled[SLOTS];
 
 /* NULL if no agent answers there. An init container has no port. */
 static const struct published_status *status_at(const struct caller *caller, const char *url,
@@ -139,55 +135,6 @@ static bool stream_snapshot(void *self, const char *address, const struct snapsh
     return sink->take(sink->self, snapshot + DATABASE_BYTES, SNAPSHOT_BYTES - DATABASE_BYTES, 0, err);
 }
 
-static bool begin_snapshot(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
-{
-    const struct caller *caller = self;
-    char member[ID_TEXT_BYTES];
-
-    (void)deadline, (void)err;
-    id_to_hex(from.value, member);
-    command_release(&scheduled[caller->slot]);
-    scheduled[caller->slot] = command_start(caller->slot, &admin_snapshot_ops);
-    command_add_word(scheduled[caller->slot], caller->pod->settings.snapshot_to);
-    command_add_word(scheduled[caller->slot], member);
-    scheduled[caller->slot]->settings.is_scheduled = true;
-    return true;
-}
-
-static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
-{
-    const struct caller *caller = self;
-    const struct pod_command *command = scheduled[caller->slot];
-    json_t *line;
-    bool is_taken;
-
-    if (command == NULL || command->task != NULL)
-        return command == NULL ? SNAPSHOT_PROGRESS_UNKNOWN : SNAPSHOT_RUNNING;
-    line = json_loads(command->output, 0, NULL);
-    is_taken = command->has_exited && command->exit == USHER_EXIT_DONE && taken_snapshot_read(line, out);
-    json_decref(line);
-    if (!is_taken && command->has_exited)
-        usher_error_message(err, &command->err.message);
-    else if (!is_taken)
-        usher_error_set(err, "it was killed");
-    command_release(&scheduled[caller->slot]);
-    return is_taken ? SNAPSHOT_DONE : SNAPSHOT_FAILED;
-}
-
-static void end_snapshot(void *self)
-{
-    const struct caller *caller = self;
-
-    if (scheduled[caller->slot] != NULL)
-        scheduled[caller->slot]->is_terminated = true;
-}
-
-static void abandon_commands(void *self)
-{
-    end_snapshot(self);
-    shipping_end(self);
-}
-
 static void grant_lease(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
     struct caller *caller = self;
@@ -212,10 +159,5 @@ void sim_agents_init(struct world *world)
     world->agents.read_volumes = read_agent_volumes;
     world->agents.identify = identify_agent;
     world->maintenance.snapshot = stream_snapshot;
-    world->host.begin_snapshot = begin_snapshot;
-    world->host.poll_snapshot = poll_snapshot;
-    world->host.end_snapshot = end_snapshot;
-    world->host.abandon_commands = abandon_commands;
-    shipping_init(world);
     world->maintenance.refresh_free_pages = grant_lease;
 }

@@ -171,11 +171,6 @@ static void raw_request(void *self, const char *address, const char *path, const
 
 static enum tri unknown_of_address(void *self, const char *address, struct deadline deadline) { return TRI_UNKNOWN; }
 
-static bool enable_auth(void *self, const char *address, struct deadline deadline, struct usher_error *err)
-{
-    return usher_error_set(err, "not implemented in this test");
-}
-
 static void renew_token(void *self, const char *address, struct deadline deadline) {}
 
 static void probe(void *self, const char *const *urls, size_t count, struct deadline deadline, enum reach *out_reach)
@@ -256,47 +251,22 @@ static void record_event(void *self, bool is_warning, const char *reason, const 
 
 static void set_interruptible(void *self, bool is_interruptible) {}
 
-static bool begin_snapshot(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
+static bool start_job(void *self, const struct job *job, const char *const arguments[], int64_t limit_ms,
+                      struct usher_error *err)
 {
     return usher_error_set(err, "not implemented in this test");
 }
 
-static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
+static enum job_state poll_job(void *self, const struct job *job, const struct json_t **out_result,
+                               struct usher_error *err)
 {
-    return SNAPSHOT_PROGRESS_UNKNOWN;
+    *out_result = NULL;
+    return JOB_NONE;
 }
 
-static void end_snapshot(void *self) {}
+static void stop_job(void *self, const struct job *job) {}
 
-static bool begin_shipper(void *self, struct cluster_id cluster, uint64_t after, struct usher_error *err)
-{
-    return usher_error_set(err, "not implemented in this test");
-}
-
-static void poll_shipper(void *self, struct shipper_news *out, struct usher_error *err) {}
-
-static void end_shipper(void *self) {}
-
-static void abandon_commands(void *self) {}
-
-static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
-{
-    return usher_error_set(err, "not implemented in this test");
-}
-
-static enum tri poll_defrag(void *self, struct usher_error *err) { return TRI_UNKNOWN; }
-
-static void find_no_snapshot(void *self, const struct set_record *record, struct deadline deadline,
-                             struct taken_snapshot *out)
-{
-    (void)self, (void)record, (void)deadline;
-    *out = (struct taken_snapshot){0};
-}
-
-static enum restore_state fetch_snapshot(void *self, const char *path, char out_text[RESTORE_STATUS_BYTES])
-{
-    return RESTORE_UNKNOWN;
-}
+static void abandon_jobs(void *self) {}
 
 static enum data_health check_data(const char *data_dir, const char *wal_dir, struct deadline deadline,
                                    struct usher_error *err)
@@ -342,7 +312,6 @@ struct world stub_world(void *self)
                 .has_v2_keys = has_v2_keys,
                 .raw_request = raw_request,
                 .auth_is_enabled = unknown_of_address,
-                .enable_auth = enable_auth,
                 .renew_token = renew_token,
             },
         .network =
@@ -372,19 +341,9 @@ struct world stub_world(void *self)
                 .record_event = record_event,
                 .set_interruptible = set_interruptible,
             },
+        .jobs = {.start = start_job, .poll = poll_job, .stop = stop_job, .abandon_all = abandon_jobs},
         .host =
             {
-                .begin_snapshot = begin_snapshot,
-                .poll_snapshot = poll_snapshot,
-                .end_snapshot = end_snapshot,
-                .begin_shipper = begin_shipper,
-                .poll_shipper = poll_shipper,
-                .end_shipper = end_shipper,
-                .begin_defrag = begin_defrag,
-                .poll_defrag = poll_defrag,
-                .abandon_commands = abandon_commands,
-                .fetch_snapshot = fetch_snapshot,
-                .find_snapshot = find_no_snapshot,
                 .check_data = check_data,
                 .read_etcd_flags = read_etcd_flags,
             },

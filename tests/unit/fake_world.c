@@ -2,12 +2,14 @@
 #include "fake_world.h"
 
 #include <assert.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "scratch.h"
 #include "usher/member/entry_points.h"
+#include "usher/record/record_json.h"
 
 static void hang(bool hangs, struct deadline deadline)
 {
@@ -288,6 +290,63 @@ static bool record_swap(void *self, const struct set_record *record, struct dead
     return true;
 }
 
+static bool start_job(void *self, const struct job *kind, const char *const arguments[], int64_t limit_ms,
+                      struct usher_error *err)
+{
+    struct fake_job *job = &((struct fake_world *)self)->job;
+
+    (void)err;
+    job->starts++;
+    job->is_awaited = true;
+    job->limit_ms = limit_ms;
+    snprintf(job->command_line, sizeof job->command_line, "%s", kind->command);
+    for (; *arguments != NULL; arguments++)
+        text_append(job->command_line, sizeof job->command_line, " ", "%s", *arguments);
+    return true;
+}
+
+static enum job_state poll_job(void *self, const struct job *kind, const json_t **out_result, struct usher_error *err)
+{
+    static json_t *result;
+    struct fake_job *job = &((struct fake_world *)self)->job;
+
+    (void)kind;
+    json_decref(result);
+    *out_result = result = job->is_awaited ? json_loads(job->result, 0, NULL) : NULL;
+    if (!job->is_awaited)
+        return JOB_NONE;
+    job->is_awaited = job->state == JOB_RUNNING;
+    if (job->state == JOB_FAILED)
+        message_parse_line(&err->message, job->error);
+    return job->state;
+}
+
+static void stop_job(void *self, const struct job *kind)
+{
+    (void)kind;
+    ((struct fake_world *)self)->job.stops++;
+}
+
+static void abandon_jobs(void *self)
+{
+    struct fake_job *job = &((struct fake_world *)self)->job;
+
+    job->abandons++;
+    job->is_awaited = false;
+}
+
+void fake_job_returns(struct fake_job *job, const struct taken_snapshot *snapshot)
+{
+    json_t *result = taken_snapshot_new(snapshot);
+    size_t bytes = json_dumpb(result, job->result, sizeof job->result - 1, 0);
+
+    if (bytes == 0 || bytes >= sizeof job->result)
+        abort();
+    job->result[bytes] = '\0';
+    job->state = JOB_DONE;
+    json_decref(result);
+}
+
 void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
 {
     struct settings *settings = &fake->settings;
@@ -313,6 +372,8 @@ void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
     fake->world.kube.read_set = read_set;
     fake->world.kube.record_event = event;
     fake->world.kube.set_interruptible = set_api_interruptible;
+    fake->world.jobs = (struct job_api){start_job, poll_job, stop_job, abandon_jobs};
+    fake->job.state = JOB_RUNNING;
     fake->world.clock.now_ms = now_ms;
     fake->world.clock.random = some;
     fake->world.clock.wait = wait_for;

@@ -7,12 +7,27 @@
 #include "stubs/stub_world.h"
 #include "usher/member/tasks/sidecar.h"
 
+/* One job, whatever its kind. */
+struct fake_job {
+    /* -- what a poll returns after a start -- */
+    enum job_state state; /* initially JOB_RUNNING */
+    const char *error;    /* the one-line form of a message, for JOB_FAILED */
+    char result[4096];    /* JSON; "" = none */
+
+    /* -- recorded calls -- */
+    unsigned starts, stops, abandons;
+    bool is_awaited;
+    char command_line[4096]; /* of the last start */
+    int64_t limit_ms;
+};
+
 struct fake_world {
     struct world world;
     struct stub_members members; /* behind world.etcd.ask */
     struct settings settings;    /* the data and plan directories are in the scratch directory */
     struct record_store store;
     int64_t jumped_ms;
+    struct fake_job job;
 
     /* -- responses -- */
     struct cluster_view view;
@@ -58,5 +73,7 @@ void fake_world_take(struct sidecar *sidecar, const struct sidecar_task *task);
 bool fake_world_leave(struct sidecar *sidecar, enum leave_asked how);
 /* Returns the task's state, for the tests of that task. The task's private header declares the fields. */
 void *fake_world_memory(const struct sidecar_task *task);
+/* Makes the job succeed with this snapshot as its result. */
+void fake_job_returns(struct fake_job *job, const struct taken_snapshot *snapshot);
 
 enum { FAKE_CLUSTER = 0xc1 };

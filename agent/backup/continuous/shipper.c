@@ -1,5 +1,5 @@
-/* The shipper of a continuous backup, which the sidecar runs as a child process (io/host_api.h has the protocol). It
- * watches the local etcd, and uploads a segment in each interval that has changes. */
+/* `etcd-usher ship`: the job that writes a continuous backup. It watches the local etcd, and uploads a segment in each
+ * interval that has changes. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -9,6 +9,7 @@
 
 #include "backup/store/objects.h"
 #include "segment.h"
+#include "shipper_report.h"
 #include "usher/admin/admin.h"
 #include "usher/backup/entry_points.h"
 #include "usher/backup/rules/shipping_decision.h"
@@ -41,6 +42,7 @@ struct shipper {
     struct segment_file closed; /* bytes 0 = none waits for its upload */
     bool has_failed;
     struct usher_error failure;
+    struct shipper_report report;
     struct etcd_client watcher, lease_reader; /* a watch's callbacks cannot use its client */
     struct known_lease leases[KNOWN_LEASES];  /* a cache, by hash */
 };
@@ -87,6 +89,12 @@ static bool add_lease(struct shipper *shipper, int64_t lease, struct usher_error
 }
 
 /* --- uploads --- */
+static void print_report(struct shipper *shipper)
+{
+    shipper->report.shipped = shipper->shipped;
+    admin_print_job_result(shipper->admin, shipper_report_new(&shipper->report));
+}
+
 static bool upload_once(struct shipper *shipper)
 {
     const struct settings *settings = shipper->admin->settings;
@@ -107,7 +115,7 @@ static bool upload_once(struct shipper *shipper)
     }
     shipper->shipped = closed->name.last;
     closed->bytes = 0;
-    fprintf(stderr, SHIPPER_UPLOADED_PREFIX "%" PRIu64 "\n", shipper->shipped);
+    print_report(shipper);
     return true;
 }
 
@@ -127,11 +135,10 @@ static bool close_and_upload(struct shipper *shipper)
 /* The watch has ended, so etcd keeps no backlog for it. The sidecar decides where the next one starts. */
 static bool retry_upload(struct shipper *shipper)
 {
-    char line[MESSAGE_BYTES];
-
     while (shipper->closed.bytes > 0) {
-        message_copy_line(&shipper->failure.message, line, sizeof line);
-        fprintf(stderr, SHIPPER_FAILED_PREFIX "%.2000s\n", line);
+        shipper->report.failures++;
+        shipper->report.failure = shipper->failure.message;
+        print_report(shipper);
         if (admin_is_interrupted(shipper->admin) ||
             admin_sleep(shipper->admin, SHIPPING_TURN_MS + shipper->interval_ms, deadline_in_ms(RETRY_MAX_MS)))
             return false;
@@ -197,21 +204,25 @@ static bool ship(struct shipper *shipper, struct usher_error *err)
         (void)close_and_upload(shipper);
     if (shipper->has_failed && !retry_upload(shipper))
         return usher_error_message(err, &shipper->failure.message);
-    if (end == WATCH_COMPACTED || end == WATCH_SKIPPED)
-        fputs(SHIPPER_GAP_PREFIX "\n", stderr);
+    shipper->report.has_gap = end == WATCH_COMPACTED || end == WATCH_SKIPPED;
+    print_report(shipper);
     return end == WATCH_ENDED;
 }
 
-static bool parse_start(const char *operand, struct shipper *shipper)
+static bool parse_start(const struct settings *settings, struct shipper *shipper, struct usher_error *err)
 {
     char *end = NULL;
 
-    shipper->cluster.value = strtoull(operand + strlen(SHIPPER_OPERAND_PREFIX), &end, 16);
-    if (*end != ':')
-        return false;
-    shipper->shipped = shipper->received = strtoull(end + 1, &end, 10);
-    return *end == '\0' && shipper->shipped > 0 && shipper->shipped < INT64_MAX &&
-           cluster_id_is_known(shipper->cluster);
+    if (settings->snapshot_changes_ms == 0)
+        return usher_error_set(err, "--snapshot-changes is missing: the interval between uploads");
+    if (settings->operand_count != 3)
+        return usher_error_set(err, "expected the arguments LOCATION CLUSTER_ID REVISION");
+    if (!id_from_hex(settings->operands[1], &shipper->cluster.value) || !cluster_id_is_known(shipper->cluster))
+        return usher_error_set(err, "CLUSTER_ID: expected a hexadecimal ID, as `etcd-usher status` shows it");
+    shipper->shipped = shipper->received = strtoull(settings->operands[2], &end, 10);
+    if (*end != '\0' || shipper->shipped == 0 || shipper->shipped >= INT64_MAX)
+        return usher_error_set(err, "REVISION: expected a number of at least 1");
+    return true;
 }
 
 static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
@@ -222,17 +233,18 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 
     if (shipper == NULL)
         return USHER_EXIT_FAILED;
+    if (!parse_start(settings, shipper, err)) {
+        free(shipper);
+        return USHER_EXIT_USAGE;
+    }
     shipper->admin = admin;
     shipper->segment = 1;
     shipper->close_by = deadline_never();
     shipper->exit_by = deadline_in_ms(SHIPPER_LIFE_MS);
     shipper->interval_ms = FIRST_SEGMENT_MS;
-    if (!parse_start(settings->operands[1], shipper) || settings->snapshot_changes_ms == 0)
-        usher_error_set(err, "only the sidecar starts a continuous backup: set its --snapshot-changes");
-    else
-        is_done = (shipper->writer = segment_writer_new(shipper->cluster, settings->data_dir, err)) != NULL &&
-                  etcd_client_init(&shipper->watcher, settings, -1, err) &&
-                  etcd_client_init(&shipper->lease_reader, settings, -1, err) && ship(shipper, err);
+    is_done = (shipper->writer = segment_writer_new(shipper->cluster, settings->data_dir, err)) != NULL &&
+              etcd_client_init(&shipper->watcher, settings, -1, err) &&
+              etcd_client_init(&shipper->lease_reader, settings, -1, err) && ship(shipper, err);
     etcd_client_done(&shipper->lease_reader);
     etcd_client_done(&shipper->watcher);
     segment_writer_free(shipper->writer);

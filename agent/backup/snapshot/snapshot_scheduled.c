@@ -14,7 +14,7 @@ static void print_progress(struct scheduled_run *run)
     char size[32];
 
     run->printed_at_ms = monotonic_ms();
-    admin_print(run->admin, SNAPSHOT_PROGRESS_PREFIX "%s %.300s, after %s", run->activity, run->target->path,
+    admin_print(run->admin, JOB_PROGRESS_PREFIX "%s %.300s, after %s", run->activity, run->target->path,
                 snapshot_size_text(run->target->bytes, size));
 }
 

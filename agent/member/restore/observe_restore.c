@@ -251,21 +251,19 @@ void observe_other_pods(struct usher *usher)
 void observe_snapshot(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
+    enum restore_objection objection;
     char path[PATH_BYTES + 32];
 
     snprintf(path, sizeof path, "%s/" RESTORE_SNAPSHOT, usher->settings->data_dir);
-    if (access(path, F_OK) == 0) {
-        enum restore_objection objection;
-        observe_snapshot_file(usher, path);
-        objection = restore_object(facts);
-        facts->restore = objection == OBJECTION_NONE      ? RESTORE_READY
-                         : objection == OBJECTION_TOO_NEW ? RESTORE_TOO_NEW
-                                                          : RESTORE_FAILED;
-        restore_describe_configured(usher, usher->observed.restore_status, sizeof usher->observed.restore_status);
-        describe_last_attempt(usher);
-    } else {
-        facts->restore = usher->world->host.fetch_snapshot(usher->world->self, path, usher->observed.restore_status);
-    }
+    facts->restore = observe_fetch(usher, path);
+    if (facts->restore != RESTORE_READY)
+        return;
+    observe_snapshot_file(usher, path);
+    objection = restore_object(facts);
+    if (objection != OBJECTION_NONE)
+        facts->restore = objection == OBJECTION_TOO_NEW ? RESTORE_TOO_NEW : RESTORE_FAILED;
+    restore_describe_configured(usher, usher->observed.restore_status, sizeof usher->observed.restore_status);
+    describe_last_attempt(usher);
 }
 
 void observe_lost_revision(struct usher *usher)

@@ -10,9 +10,11 @@
 #include "usher/member/restore/rules/restore_members.h"
 #include "usher/member/restore/rules/restore_objection.h"
 #include "usher/member/tasks/rules/member_owner.h"
+#include "usher/record/record_json.h"
 #include "usher/util/log.h"
 
-enum { LIST_EVERY_MS = 60 * 1000, LIST_MS = 2000 };
+/* The advice waits for the listing of the backup location only briefly. A later result corrects it. */
+enum { LIST_EVERY_MS = 60 * 1000, LIST_LIMIT_MS = 30 * 1000, LIST_WAIT_MS = 3000 };
 enum { ADVICE_LINE_EVERY_MS = 60 * 1000 };
 
 /* A location comes from the set record, and the command is copied into a shell. */
@@ -187,6 +189,44 @@ static void advise(struct usher *usher, struct site_survey *survey)
         snprintf(usher->advice.text, sizeof usher->advice.text, "%s", bounded_text_c(&text));
 }
 
+/* The record knows only the last scheduled snapshot, which may be of a replaced cluster. */
+static const struct job list_job = {.command = "find-snapshot"};
+
+static void start_listing(struct usher *usher, int64_t now_ms)
+{
+    const struct world *world = usher->world;
+    const struct set_record *record = &usher->record;
+    char clusters[(1 + FORGOTTEN_MAX) * ID_TEXT_BYTES];
+    const char *const arguments[] = {usher->settings->snapshot_to, clusters, NULL};
+    struct usher_error err = {0};
+
+    id_to_hex(record->cluster.value, clusters);
+    for (size_t i = 0; i < record->replaced_count; i++)
+        text_append(clusters, sizeof clusters, ",", "%" PRIx64, record->replaced[i].value);
+    usher->advice.list_at_ms = now_ms + LIST_EVERY_MS;
+    usher->advice.listed = (struct taken_snapshot){0};
+    if (!world->jobs.start(world->self, &list_job, arguments, LIST_LIMIT_MS, &err))
+        log_failure(LOG_LEVEL_DEBUG, &err, "cannot list the backup location");
+}
+
+/* A failure is no cause for a warning: the credentials may be write-only, and the restore command reports that. */
+static bool awaits_listing(struct usher *usher, int64_t now_ms)
+{
+    const struct world *world = usher->world;
+    const struct json_t *result;
+    struct usher_error err = {0};
+    enum job_state state;
+
+    if (now_ms >= usher->advice.list_at_ms)
+        start_listing(usher, now_ms);
+    state = world->jobs.poll(world->self, &list_job, &result, &err);
+    if (state == JOB_FAILED)
+        log_failure(LOG_LEVEL_DEBUG, &err, "cannot list the backup location");
+    if (state == JOB_DONE && taken_snapshot_read(result, &usher->advice.listed))
+        usher->advice.again_at_ms = 0;
+    return state == JOB_RUNNING && now_ms < usher->advice.list_at_ms - LIST_EVERY_MS + LIST_WAIT_MS;
+}
+
 const char *restore_advice(struct usher *usher)
 {
     int64_t now_ms = world_now_ms(usher->world);
@@ -194,16 +234,12 @@ const char *restore_advice(struct usher *usher)
 
     if (usher->record.state != RECORD_CLUSTER)
         return "";
+    if (usher->settings->snapshot_to[0] != '\0' && awaits_listing(usher, now_ms))
+        return now_ms < usher->advice.again_at_ms + LIST_WAIT_MS ? usher->advice.text : ""; /* not an old outage's */
     if (now_ms < usher->advice.again_at_ms)
         return usher->advice.text;
     usher->advice.again_at_ms = now_ms + ADVICE_ASK_EVERY_MS;
     usher->advice.text[0] = '\0';
-    if (usher->settings->snapshot_to[0] != '\0' && now_ms >= usher->advice.list_at_ms) {
-        usher->advice.list_at_ms = now_ms + LIST_EVERY_MS;
-        /* The record knows only the last scheduled snapshot, which may be of a replaced cluster. */
-        usher->world->host.find_snapshot(usher->world->self, &usher->record, deadline_in_ms(LIST_MS),
-                                         &usher->advice.listed);
-    }
     survey = calloc(1, sizeof *survey);
     if (survey != NULL)
         advise(usher, survey);

@@ -131,6 +131,9 @@ bool admin_wants_json(const struct admin_command *admin);
 void admin_redirect_progress(struct admin_command *admin, bool output_carries_data);
 /* Prints `object` as one line if --output=json is set. Releases `object`, which may be NULL. */
 void admin_print_json(const struct admin_command *admin, struct json_t *object);
-/* The same for `fields` together with "ok", "reason" and "message". The message of a failure is err's text. */
+/* Prints the result so far of a job (io/job_api.h), whatever --output is. Releases `result`, which may be NULL. */
+void admin_print_job_result(const struct admin_command *admin, struct json_t *result);
+/* Like admin_print_json(), for `fields` together with "ok", "reason" and "message". The message of a failure is err's
+ * text. */
 void admin_print_result(const struct admin_command *admin, enum usher_exit exit, enum reason reason,
                         const struct usher_error *err, struct json_t *fields);

@@ -25,8 +25,9 @@ enum usher_exit command_run(const struct command *command, int argc, char *argv[
 /* Disables core dumps, because the process holds credentials. */
 void command_harden(void);
 
-/* Unless `exit` is USHER_EXIT_DONE, prints the error and writes it to /dev/termination-log if that exists (Kubernetes
- * shows it). Returns `exit`. */
+/* Prints the error, unless `exit` is USHER_EXIT_DONE. Returns `exit`. */
+enum usher_exit command_report(const char *name, enum usher_exit exit, const struct usher_error *err);
+/* The same for a container's main process: also writes the error to /dev/termination-log, which Kubernetes shows. */
 enum usher_exit command_end(const char *name, enum usher_exit exit, const struct usher_error *err);
 enum usher_exit command_out_of_memory(const char *name); /* command_end() for that error */
 

@@ -48,8 +48,6 @@ struct maintenance_api {
                         struct plain_response *out);
     /* Is etcd's authentication enabled? Sends no credentials. */
     enum tri (*auth_is_enabled)(void *self, const char *address, struct deadline deadline);
-    /* Creates our user and enables authentication (client/etcd/maintenance.h). */
-    bool (*enable_auth)(void *self, const char *address, struct deadline deadline, struct usher_error *err);
     /* Later calls to this address use a token from the etcd there, if that requires one. */
     void (*renew_token)(void *self, const char *address, struct deadline deadline);
 };

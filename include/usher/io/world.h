@@ -1,6 +1,5 @@
-/* The I/O interfaces of the agent, apart from the set record (record_store.h). The same code in join/, sidecar/ and
- * operate/ runs against real etcd (agent/world), a simulated cluster (tests/sim) and scripted responses
- * (tests/unit/fake_world.c).
+/* The I/O interfaces of the agent, apart from the set record (record_store.h). The same code runs against real
+ * etcd (agent/world), a simulated cluster (tests/sim) and scripted responses (tests/unit/fake_world.c).
  *
  * No function is NULL. Every call has a deadline, and leaves its outputs untouched on failure. Not thread-safe. */
 #pragma once
@@ -9,6 +8,7 @@
 #include "usher/io/clock_api.h"
 #include "usher/io/etcd_api.h"
 #include "usher/io/host_api.h"
+#include "usher/io/job_api.h"
 #include "usher/io/kube_api.h"
 #include "usher/io/maintenance_api.h"
 #include "usher/io/network_api.h"
@@ -24,6 +24,7 @@ struct world {
     struct agents_api agents;
     struct kube_api kube;
     struct host_api host;
+    struct job_api jobs;
     struct clock_api clock;
 };
 

@@ -3,6 +3,7 @@
 
 #include "usher/cluster/bootstrap_facts.h"
 #include "usher/cluster/own_status.h"
+#include "usher/cluster/taken_snapshot.h"
 #include "usher/io/record_store.h"
 #include "usher/io/world.h"
 #include "usher/member/join/rules/join_decision.h"
@@ -13,7 +14,7 @@
 #include "usher/util/error.h"
 #include "usher/volume/state_file.h"
 
-enum { LEARNER_TEXT_BYTES = 512, RESTORE_ADVICE_BYTES = 900 };
+enum { LEARNER_TEXT_BYTES = 512, RESTORE_ADVICE_BYTES = 900, RESTORE_STATUS_BYTES = 768 };
 
 /* Another pod's learner, which counts against etcd's learner limit, and when it was first seen. */
 struct learner_watch {
@@ -50,6 +51,13 @@ struct trial_watch {
     char problem[RESTORE_STATUS_BYTES]; /* with RESTORE_TRIAL_FAILED */
 };
 
+/* The job that downloads the snapshot of --restore-from (observe_fetch.c). */
+struct fetch_watch {
+    int64_t began_at_ms;
+    int64_t again_at_ms;                /* of the next attempt, after a failure */
+    char problem[RESTORE_STATUS_BYTES]; /* of that failure */
+};
+
 /* What observe*.c keeps besides the facts. */
 struct observe_state {
     /* The view's list is etcd's response to our own change; the next observation uses it instead of polling. */
@@ -78,6 +86,7 @@ struct observe_state {
     char reader[READER_BYTES];                 /* our ID among the set record's readers; "" = not registered */
     char restore_status[RESTORE_STATUS_BYTES]; /* progress or error of the snapshot to bootstrap from; "" = none */
     struct trial_watch restore_trial;
+    struct fetch_watch fetch;
 };
 
 /* The results of this process's membership changes (apply.c). */
@@ -129,7 +138,8 @@ struct usher {
     struct learner_watch other_learner; /* usher.c */
     struct {
         char text[RESTORE_ADVICE_BYTES];
-        int64_t again_at_ms, list_at_ms;
+        int64_t again_at_ms;
+        int64_t list_at_ms; /* when the backup location is next listed */
         struct report_wait wait;
         struct taken_snapshot listed; /* the newest snapshot that a listing of the backup location found */
     } advice;                         /* restore_advice.c */

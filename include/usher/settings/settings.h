@@ -167,6 +167,7 @@ struct settings {
     char *const *arguments;
 };
 
+/* A profile: the settings that a command accepts. Several commands may share one. */
 enum settings_command {
     SETTINGS_FOR_UNKNOWN = 0,
     SETTINGS_FOR_INIT,
@@ -189,6 +190,9 @@ enum settings_command {
     SETTINGS_FOR_CHECK_AUTH,
     SETTINGS_FOR_UNDELETE,
     SETTINGS_FOR_CHANGES,
+    SETTINGS_FOR_SHIP,
+    SETTINGS_FOR_FETCH,
+    SETTINGS_FOR_APPLY_USERS,
 };
 
 /* Reads the settings of `command` from argv, which starts with the subcommand's name, and from `environment`, a

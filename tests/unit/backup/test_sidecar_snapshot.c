@@ -17,9 +17,8 @@ enum { EVERY_MS = 3600 * 1000 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static unsigned begun, ended, queries;
-static int64_t left_ms; /* the timeout of the last snapshot that was started */
-static enum snapshot_progress progress;
+static unsigned queries;
+static enum job_state (*poll_fake_job)(void *, const struct job *, const struct json_t **, struct usher_error *);
 static int64_t others_snapshot_at_s; /* the time of the snapshot that other agents report */
 static bool another_in_progress;
 static const char *folder;     /* the location of those snapshots */
@@ -34,33 +33,15 @@ static struct taken_snapshot taken_at(int64_t at_s)
     return taken;
 }
 
-static bool begin_snapshot(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
+/* A job that succeeds has just taken its snapshot. */
+static enum job_state poll_job(void *self, const struct job *job, const struct json_t **out_result,
+                               struct usher_error *err)
 {
-    (void)self;
-    (void)err;
-    assert_int_equal(from.value, 1);
-    left_ms = deadline_left_ms(deadline);
-    assert_true(left_ms > 0);
-    begun++;
-    return true;
-}
+    const struct taken_snapshot taken = taken_at((int64_t)time(NULL));
 
-static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
-{
-    struct message refusal;
-
-    message_parse_line(&refusal, "the bucket refuses. Seen: 403. Next: give it the right to write");
-    (void)self;
-    *out = taken_at((int64_t)time(NULL));
-    if (progress == SNAPSHOT_FAILED)
-        usher_error_message(err, &refusal);
-    return progress;
-}
-
-static void end_snapshot(void *self)
-{
-    (void)self;
-    ended++;
+    if (fake.job.state == JOB_DONE)
+        fake_job_returns(&fake.job, &taken);
+    return poll_fake_job(self, job, out_result, err);
 }
 
 static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
@@ -81,19 +62,18 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 1);
-    fake.world.host.begin_snapshot = begin_snapshot;
-    fake.world.host.poll_snapshot = poll_snapshot;
-    fake.world.host.end_snapshot = end_snapshot;
+    poll_fake_job = fake.world.jobs.poll;
+    fake.world.jobs.poll = poll_job;
+    fake.job.error = "the bucket refuses. Seen: 403. Next: give it the right to write";
     fake.members.read_reports = read_agent_snapshots;
     fake.settings.snapshot_every_ms = EVERY_MS;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "file:/snapshots");
     fake_world_sidecar(&fake, &sidecar);
-    begun = ended = queries = 0;
+    queries = 0;
     others_snapshot_at_s = 0;
     another_in_progress = false;
     folder = "file:/snapshots";
     others_member = 1;
-    progress = SNAPSHOT_RUNNING;
     return 0;
 }
 
@@ -108,16 +88,16 @@ static void a_completed_snapshot_is_recorded(void **state)
 {
     (void)state;
     run_after(0);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
     run_after(1000);
     assert_true(sidecar.report.status.is_taking_snapshot);
-    progress = SNAPSHOT_DONE;
+    fake.job.state = JOB_DONE;
     run_after(1000);
     assert_int_equal(fake.record.snapshot.revision, 7);
     assert_int_equal(fake.record.snapshot.cluster.value, FAKE_CLUSTER);
     assert_int_equal(sidecar.usher.counters.snapshots_taken, 1);
     run_after(1000);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
     assert_int_equal(fake.events, 0);
 }
 
@@ -126,7 +106,7 @@ static void a_recent_snapshot_by_another_member_counts(void **state)
     (void)state;
     fake.record.snapshot = taken_at((int64_t)time(NULL) - 60);
     run_after(0);
-    assert_int_equal(begun, 0);
+    assert_int_equal(fake.job.starts, 0);
     assert_int_equal(sidecar.report.status.last_snapshot.at_s, fake.record.snapshot.at_s);
 }
 
@@ -136,10 +116,10 @@ static void a_snapshot_in_progress_elsewhere_is_waited_for(void **state)
     another_in_progress = true;
     for (int i = 0; i < 30; i++)
         run_after(60 * 1000);
-    assert_int_equal(begun, 0);
+    assert_int_equal(fake.job.starts, 0);
     another_in_progress = false;
     run_after(60 * 1000);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
 }
 
 static void each_destination_has_its_own_schedule(void **state)
@@ -160,9 +140,9 @@ static void each_destination_has_its_own_schedule(void **state)
         another_in_progress = true;
         fake.record.snapshot = taken_at(others_snapshot_at_s);
         fake_world_sidecar(&fake, &sidecar);
-        begun = 0;
+        fake.job.starts = 0;
         run_after(0);
-        if (begun != rows[i].begun)
+        if (fake.job.starts != rows[i].begun)
             fail_msg("to %s, after one in %s", rows[i].to, folder);
     }
 }
@@ -173,7 +153,7 @@ static void a_snapshot_of_another_set_does_not_count(void **state)
     others_snapshot_at_s = (int64_t)time(NULL) - 60;
     others_member = 0x99;
     run_after(0);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
 }
 
 /* The sidecars query each other, and each remembers its own snapshots. */
@@ -184,16 +164,16 @@ static void the_schedule_works_without_a_set_record(void **state)
     others_snapshot_at_s = (int64_t)time(NULL) - 60;
     run_after(0);
     assert_int_equal(queries, 1);
-    assert_int_equal(begun, 0);
+    assert_int_equal(fake.job.starts, 0);
     others_snapshot_at_s = 0;
     fake_world_sidecar(&fake, &sidecar); /* a new sidecar, and no agent reports a snapshot */
     run_after(0);
-    assert_int_equal(begun, 1);
-    progress = SNAPSHOT_DONE;
+    assert_int_equal(fake.job.starts, 1);
+    fake.job.state = JOB_DONE;
     run_after(1000);
     for (int i = 0; i < 10; i++)
         run_after(60 * 1000);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
     fake.record_is_unreadable = false;
     run_after(60 * 1000);
     assert_int_equal(fake.record.snapshot.revision, 7);
@@ -202,20 +182,20 @@ static void the_schedule_works_without_a_set_record(void **state)
 static void a_failure_is_reported_once_and_retried(void **state)
 {
     (void)state;
-    progress = SNAPSHOT_FAILED;
+    fake.job.state = JOB_FAILED;
     run_after(0);
     for (int i = 0; i < 60; i++)
         run_after(10 * 1000);
-    assert_in_range(begun, 4, 8);
+    assert_in_range(fake.job.starts, 4, 8);
     assert_int_equal(fake.events, 1);
     assert_string_equal(fake.last_event, "SnapshotFailed");
     assert_non_null(strstr(fake.last_event_text, "the bucket refuses"));
     assert_non_null(strstr(sidecar.report.snapshot_failure->text, "Next: give it the right to write"));
-    assert_int_equal(sidecar.usher.counters.snapshots_failed, begun);
+    assert_int_equal(sidecar.usher.counters.snapshots_failed, fake.job.starts);
     assert_false(sidecar.report.status.snapshot_is_late);
     run_after(EVERY_MS);
     assert_true(sidecar.report.status.snapshot_is_late);
-    progress = SNAPSHOT_DONE;
+    fake.job.state = JOB_DONE;
     run_after(EVERY_MS);
     run_after(EVERY_MS);
     assert_string_equal(sidecar.report.snapshot_failure->text, "");
@@ -228,8 +208,9 @@ static void a_snapshot_may_take_longer_than_the_interval(void **state)
     (void)state;
     fake.settings.snapshot_every_ms = 60 * 1000;
     run_after(0);
-    assert_int_equal(begun, 1);
-    assert_true(left_ms > 30 * 60 * 1000);
+    assert_int_equal(fake.job.starts, 1);
+    assert_true(fake.job.limit_ms > 30 * 60 * 1000);
+    assert_string_equal(fake.job.command_line, "snapshot file:/snapshots 1 --output=json --scheduled");
 }
 
 /* A defragmentation waits for open snapshot reads, and the member is blocked until the defragmentation ends. */
@@ -238,10 +219,10 @@ static void the_snapshot_of_a_blocked_member_is_cancelled(void **state)
     (void)state;
     run_after(0);
     run_after(1000);
-    assert_int_equal(ended, 0);
+    assert_int_equal(fake.job.stops, 0);
     fake.jumped_ms += 30 * 1000;
     fake_world_take(&sidecar, &task_snapshot);
-    assert_int_equal(ended, 1);
+    assert_int_equal(fake.job.stops, 1);
 }
 
 static void a_leave_request_cancels_the_snapshot(void **state)
@@ -250,11 +231,11 @@ static void a_leave_request_cancels_the_snapshot(void **state)
     run_after(0);
     sidecar.iteration.asked = LEAVE_ASKED_HOOK;
     run_after(1000);
-    assert_int_equal(ended, 1);
-    progress = SNAPSHOT_FAILED;
+    assert_int_equal(fake.job.stops, 1);
+    fake.job.state = JOB_FAILED;
     run_after(1000);
     run_after(60 * 1000);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
     assert_int_equal(fake.events, 0);
 }
 
@@ -278,7 +259,7 @@ static void ineligible_members_take_no_snapshot(void **state)
         sidecar.iteration.own.has_quorum = rows[i].has_quorum;
         sidecar.iteration.is_stopping = rows[i].is_stopping;
         run_after(EVERY_MS);
-        if (begun > 0)
+        if (fake.job.starts > 0)
             fail_msg("%s", rows[i].what);
     }
 }
@@ -295,7 +276,7 @@ static void an_agent_that_is_locked_out_reports_a_failure(void **state)
     run_after(1000);
     assert_string_equal(fake.last_event, "SnapshotFailed");
     assert_non_null(strstr(sidecar.report.snapshot_failure->text, reason_sentence(REASON_ACCESS_LOGIN)));
-    assert_true(begun == 0 && sidecar.usher.counters.snapshots_failed == 1);
+    assert_true(fake.job.starts == 0 && sidecar.usher.counters.snapshots_failed == 1);
 }
 
 static void being_locked_out_is_no_failure_if_another_member_takes_it(void **state)

@@ -18,25 +18,7 @@ static struct fake_world fake;
 static struct sidecar sidecar;
 static struct cluster_facts cluster;
 static struct defrag_schedule_facts facts;
-static unsigned begun;
-static enum tri defrag_result;
 static bool is_taking;
-
-static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
-{
-    (void)self, (void)err;
-    assert_true(deadline_left_ms(deadline) > 0);
-    begun++;
-    return true;
-}
-
-static enum tri poll_defrag(void *self, struct usher_error *err)
-{
-    (void)self;
-    if (defrag_result == TRI_NO)
-        usher_error_set(err, "a voter was away for too long");
-    return defrag_result;
-}
 
 static void read_agent_snapshots(void *self, const struct member_list *list, struct deadline deadline,
                                  struct agent_report out[MEMBERS_MAX])
@@ -57,8 +39,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 3);
-    fake.world.host.begin_defrag = begin_defrag;
-    fake.world.host.poll_defrag = poll_defrag;
+    fake.job.error = "a voter was away for too long";
     fake.members.read_reports = read_agent_snapshots;
     fake.settings.defrag_at = (struct day_span){0, DAY_MINUTES};
     fake_world_sidecar(&fake, &sidecar);
@@ -68,9 +49,8 @@ static int set_up(void **state)
     cluster.health = stub_health_in_view(&fake.view);
     facts = (struct defrag_schedule_facts){
         .cluster = &cluster, .span = {2 * 60, 5 * 60}, .minute = 3 * 60, .leader_for_ms = HOUR_MS, .since_last_ms = -1};
-    begun = 0;
+    fake.job.starts = 0;
     is_taking = false;
-    defrag_result = TRI_UNKNOWN;
     return 0;
 }
 
@@ -146,18 +126,18 @@ static void the_leaders_sidecar_starts_the_defragmentation(void **state)
     (void)state;
     sidecar.iteration.own.leader = (struct member_id){1};
     run_after(0);
-    assert_int_equal(begun, 0); /* it has only just become the leader */
+    assert_int_equal(fake.job.starts, 0); /* it has only just become the leader */
     run_after(DEFRAG_MIN_LEADER_MS);
-    assert_int_equal(begun, 1);
-    defrag_result = TRI_NO;
+    assert_int_equal(fake.job.starts, 1);
+    fake.job.state = JOB_FAILED;
     run_after(HOUR_MS);
     assert_string_equal(fake.last_event, "ShrinkFailed");
     assert_non_null(strstr(fake.last_event_text, "a voter was away"));
     run_after(HOUR_MS);
-    assert_int_equal(begun, 1);
-    defrag_result = TRI_YES;
+    assert_int_equal(fake.job.starts, 1);
+    fake.job.state = JOB_DONE;
     run_after(DEFRAG_INTERVAL_MS);
-    assert_int_equal(begun, 2);
+    assert_int_equal(fake.job.starts, 2);
 }
 
 /* No set record holds the last snapshot here, and snapshots may fail for weeks. So only a running snapshot delays
@@ -170,10 +150,10 @@ static void only_a_running_snapshot_delays_the_start(void **state)
     is_taking = true;
     run_after(0);
     run_after(DEFRAG_MIN_LEADER_MS);
-    assert_int_equal(begun, 0);
+    assert_int_equal(fake.job.starts, 0);
     is_taking = false;
     run_after(DEFRAG_MIN_LEADER_MS);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
 }
 
 int main(void)

@@ -21,17 +21,8 @@ static struct sidecar sidecar;
 static struct cluster_facts cluster;
 static struct no_space_facts facts;
 static int64_t quota_mb;
-static unsigned begun, disarmed;
+static unsigned disarmed;
 static bool keeps_history, is_taking;
-
-static bool begin_defrag(void *self, struct deadline deadline, struct usher_error *err)
-{
-    (void)self, (void)deadline, (void)err;
-    begun++;
-    return true;
-}
-
-static enum tri poll_defrag(void *self, struct usher_error *err) { return (void)self, (void)err, TRI_YES; }
 
 static void read_member_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
                               struct member_settings *out)
@@ -80,8 +71,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, MEMBERS);
-    fake.world.host.begin_defrag = begin_defrag;
-    fake.world.host.poll_defrag = poll_defrag;
+    fake.job.state = JOB_DONE;
     fake.world.etcd.read_flags = read_member_flags;
     fake.world.maintenance.disarm_alarm = disarm;
     fake.members.read_reports = read_snapshots;
@@ -98,7 +88,7 @@ static int set_up(void **state)
     for (size_t i = 0; i < MEMBERS; i++)
         facts.quota_bytes[i] = (int64_t)1000 * MB;
     quota_mb = 1000;
-    begun = disarmed = 0;
+    fake.job.starts = disarmed = 0;
     keeps_history = is_taking = false;
     return 0;
 }
@@ -196,12 +186,12 @@ static void nospace_is_resolved_outside_the_defrag_window(void **state)
 {
     (void)state;
     run_task_after(&task_defrag_schedule, 0);
-    assert_int_equal(begun, 0); /* the leader was elected too recently */
+    assert_int_equal(fake.job.starts, 0); /* the leader was elected too recently */
     run_task_after(&task_defrag_schedule, DEFRAG_MIN_LEADER_MS);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
     small();
     run_task_after(&task_defrag_schedule, MINUTE_MS);
-    assert_true(begun == 1 && disarmed == 1);
+    assert_true(fake.job.starts == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "RoomMade");
     assert_non_null(strstr(fake.last_event_text, "400.0 MB"));
     set_alarm(false);
@@ -210,13 +200,13 @@ static void nospace_is_resolved_outside_the_defrag_window(void **state)
     set_all_sizes(1000, 300);
     for (int i = 0; i < 50; i++)
         run_task_after(&task_defrag_schedule, MINUTE_MS);
-    assert_true(begun == 1 && disarmed == 1);
+    assert_true(fake.job.starts == 1 && disarmed == 1);
     assert_string_equal(fake.last_event, "DatabaseFull");
     assert_int_equal(fake.events, 2);
     assert_non_null(strstr(sidecar.report.database_is_full->text, reason_sentence(REASON_ROOM_IN_VAIN)));
     for (int i = 0; i < 10; i++)
         run_task_after(&task_defrag_schedule, MINUTE_MS);
-    assert_int_equal(begun, 2);
+    assert_int_equal(fake.job.starts, 2);
 }
 
 static void only_a_leader_with_a_defrag_schedule_acts(void **state)
@@ -225,11 +215,11 @@ static void only_a_leader_with_a_defrag_schedule_acts(void **state)
     sidecar.iteration.own.leader = (struct member_id){2};
     small();
     run_task_after(&task_defrag_schedule, 10 * MINUTE_MS);
-    assert_true(begun == 0 && disarmed == 0 && fake.events == 0);
+    assert_true(fake.job.starts == 0 && disarmed == 0 && fake.events == 0);
     sidecar.iteration.own.leader = (struct member_id){1};
     fake.settings.defrag_at = (struct day_span){0, 0}; /* scheduled defragmentation is off */
     run_task_after(&task_defrag_schedule, 10 * MINUTE_MS);
-    assert_true(begun == 0 && disarmed == 0 && fake.events == 0);
+    assert_true(fake.job.starts == 0 && disarmed == 0 && fake.events == 0);
 }
 
 static void defrag_waits_for_a_running_snapshot(void **state)
@@ -239,10 +229,10 @@ static void defrag_waits_for_a_running_snapshot(void **state)
     is_taking = true;
     run_task_after(&task_defrag_schedule, 0);
     run_task_after(&task_defrag_schedule, DEFRAG_MIN_LEADER_MS);
-    assert_int_equal(begun, 0);
+    assert_int_equal(fake.job.starts, 0);
     is_taking = false; /* a snapshot that is due but keeps failing does not block defragmentation */
     run_task_after(&task_defrag_schedule, MINUTE_MS);
-    assert_int_equal(begun, 1);
+    assert_int_equal(fake.job.starts, 1);
 }
 
 static void the_cause_of_a_lasting_alarm_is_reported_once(void **state)
@@ -255,7 +245,7 @@ static void the_cause_of_a_lasting_alarm_is_reported_once(void **state)
     assert_non_null(strstr(sidecar.report.database_is_full->text, reason_sentence(REASON_ROOM_IN_USE)));
     for (int i = 0; i < 10; i++)
         run_task_after(&task_defrag_schedule, MINUTE_MS);
-    assert_true(begun == 0 && disarmed == 0);
+    assert_true(fake.job.starts == 0 && disarmed == 0);
     assert_int_equal(fake.events, 1);
     assert_non_null(strstr(fake.last_event_text,
                            "990.0 MB of them in use, and a quota of 1000.0 MB; --auto-compaction-retention is off"));

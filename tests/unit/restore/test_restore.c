@@ -23,18 +23,7 @@
 
 static struct fake_world fake;
 static struct usher usher;
-static enum restore_state fetched; /* what fetch() returns */
-static unsigned fetches;
 static char launch[64 * 1024];
-
-static enum restore_state fetch(void *self, const char *path, char out_status[RESTORE_STATUS_BYTES])
-{
-    (void)self;
-    fetches++;
-    assert_string_equal(path, scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir));
-    snprintf(out_status, RESTORE_STATUS_BYTES, "the bucket is closed");
-    return fetched;
-}
 
 /* No endpoint responds, no cluster is recorded, and this pod is the bootstrap member. */
 static int set_up(void **state)
@@ -48,14 +37,11 @@ static int set_up(void **state)
     fake.view.endpoint_count = fake.view.list.count = 0;
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     fake.world.has_kubernetes = false;
-    fake.world.host.fetch_snapshot = fetch;
     fake.settings.join.bootstrap = BOOTSTRAP_RECORD;
     fake.settings.join.restores = true;
     fake.settings.restore_bump = 7;
     snprintf(fake.settings.restore_from, sizeof fake.settings.restore_from, "file:/backup.db");
     usher_init(&usher, &fake.settings, &fake.world, &fake.store);
-    fetches = 0;
-    fetched = RESTORE_FETCHING;
     return 0;
 }
 
@@ -75,27 +61,43 @@ static void write_snapshot(void)
     scratch_write(scratch_path("%s/" RESTORE_SNAPSHOT, fake.settings.data_dir), "x", 1);
 }
 
+static void assert_waits(enum reason reason, const char *evidence)
+{
+    assert_int_equal(iterate(), reason);
+    assert_null(strstr(launch, "state=start"));
+    assert_non_null(strstr(usher.progress.message.text, evidence));
+    assert_int_equal(fake.record.state, RECORD_EMPTY);
+}
+
 /* Whatever is wrong with the snapshot, the agent writes neither a claim nor a plan that starts etcd. */
 static void no_bootstrap_without_the_snapshot(void **state)
 {
-    static const struct {
-        enum restore_state state;
-        enum reason reason;
-    } rows[] = {{RESTORE_FETCHING, REASON_SNAPSHOT_COMES},
-                {RESTORE_UNKNOWN, REASON_SNAPSHOT_COMES},
-                {RESTORE_FAILED, REASON_NO_SNAPSHOT},
-                {RESTORE_TOO_NEW, REASON_SNAPSHOT_TOO_NEW}};
-
     (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        fetched = rows[i].state;
-        assert_int_equal(iterate(), rows[i].reason);
-        assert_null(strstr(launch, "state=start"));
-        assert_non_null(strstr(usher.progress.message.text, "the bucket is closed"));
-        assert_int_equal(fake.record.state, RECORD_EMPTY);
-    }
-    fake.world.host.fetch_snapshot = stub_world(NULL).host.fetch_snapshot;
-    assert_int_equal(iterate(), REASON_SNAPSHOT_COMES);
+    assert_waits(REASON_SNAPSHOT_COMES, "fetching the snapshot from file:/backup.db");
+    assert_string_equal(fake.job.command_line,
+                        scratch_path("fetch-snapshot file:/backup.db %s/" RESTORE_SNAPSHOT, fake.settings.data_dir));
+    assert_waits(REASON_SNAPSHOT_COMES, "fetching the snapshot");
+
+    fake.job.state = JOB_FAILED;
+    fake.job.error = "the bucket is closed";
+    assert_waits(REASON_NO_SNAPSHOT, "the bucket is closed");
+    assert_waits(REASON_NO_SNAPSHOT, "the bucket is closed");
+    assert_int_equal(fake.job.starts, 1);
+
+    fake.jumped_ms += 15 * 1000;
+    assert_waits(REASON_SNAPSHOT_COMES, "fetching the snapshot");
+    fake.job.state = JOB_DONE; /* but its file is gone */
+    assert_waits(REASON_SNAPSHOT_COMES, "fetching the snapshot");
+    assert_int_equal(fake.job.starts, 3);
+}
+
+/* Two downloads would write the same file. */
+static void a_sidecar_leaves_the_download_to_init(void **state)
+{
+    (void)state;
+    usher.is_sidecar = true;
+    assert_waits(REASON_SNAPSHOT_COMES, "");
+    assert_int_equal(fake.job.starts, 0);
 }
 
 static struct peer_agent peer;
@@ -128,7 +130,7 @@ static void other_agents_can_prevent_a_restore(void **state)
     assert_int_equal(iterate(), REASON_CLUSTER_REMEMBERED);
     write_snapshot();
     assert_int_equal(iterate(), REASON_CLUSTER_REMEMBERED);
-    assert_int_equal(fetches, 0);
+    assert_int_equal(fake.job.starts, 0);
     peer = (struct peer_agent){.state = PEER_AGENT_EMPTY};
     assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
 }
@@ -143,7 +145,7 @@ static void the_plan_makes_the_launcher_restore(void **state)
     (void)state;
     write_snapshot();
     assert_int_equal(iterate(), REASON_BOOTSTRAP_FROM_SNAPSHOT);
-    assert_int_equal(fetches, 0);
+    assert_int_equal(fake.job.starts, 0);
     assert_int_equal(fake.record.state, RECORD_CLAIMED);
     assert_int_equal(strncmp(launch, "format=2\nstate=start\n", 21), 0);
     assert_non_null(strstr(launch, "\ninitial-cluster-state=existing\n"));
@@ -273,7 +275,7 @@ static void an_existing_cluster_is_not_restored(void **state)
     fake.record = (struct set_record){.state = RECORD_EMPTY};
     scratch_lay_member(fake.settings.data_dir);
     assert_int_equal(iterate(), REASON_START_UNSEEN);
-    assert_int_equal(fetches, 0);
+    assert_int_equal(fake.job.starts, 0);
 }
 
 /* While the launcher restores the snapshot, the agent behaves as if etcd were running. */
@@ -325,6 +327,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(no_bootstrap_without_the_snapshot, set_up, scratch_remove),
+        cmocka_unit_test_setup_teardown(a_sidecar_leaves_the_download_to_init, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(other_agents_can_prevent_a_restore, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(the_plan_makes_the_launcher_restore, set_up, scratch_remove),
         cmocka_unit_test_setup_teardown(lack_of_space_and_the_last_failure_are_reported, set_up, scratch_remove),

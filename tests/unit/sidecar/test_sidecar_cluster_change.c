@@ -15,44 +15,24 @@ enum { NEW_CLUSTER = 0xc2, ITERATIONS = 3 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
-static unsigned published, begun, abandoned;
-static enum snapshot_progress progress;
+static unsigned published;
 
 static void publish(void *self, const struct sidecar *source) { (void)self, (void)source, published++; }
 static bool take_poke(void *self) { return self == NULL; }
 static bool is_stopping(void *self) { return (void)self, published > ITERATIONS; }
-static void abandon_commands(void *self) { (void)self, abandoned++; }
-
-static bool begin_snapshot(void *self, struct member_id from, struct deadline deadline, struct usher_error *err)
-{
-    (void)self, (void)from, (void)deadline, (void)err;
-    begun++;
-    return true;
-}
-
-static enum snapshot_progress poll_snapshot(void *self, struct taken_snapshot *out, struct usher_error *err)
-{
-    (void)self, (void)err;
-    *out = (struct taken_snapshot){.at_s = (int64_t)time(NULL), .member = {1}, .location = "file:/snapshots/1.db"};
-    return progress;
-}
-
 static int set_up(void **state)
 {
     if (scratch_make(state) != 0)
         return -1;
     fake_world_init(&fake, *state, 1);
-    fake.world.host.begin_snapshot = begin_snapshot;
-    fake.world.host.poll_snapshot = poll_snapshot;
-    fake.world.host.abandon_commands = abandon_commands;
     fake.world.clock.is_stopping = is_stopping;
     fake.settings.snapshot_every_ms = 24 * 3600 * 1000;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "file:/snapshots");
     fake_world_sidecar(&fake, &sidecar);
     sidecar.publish = publish;
     sidecar.take_poke = take_poke;
-    begun = abandoned = 0;
-    progress = SNAPSHOT_DONE;
+    fake_job_returns(&fake.job, &(struct taken_snapshot){
+                                    .at_s = (int64_t)time(NULL), .member = {1}, .location = "file:/snapshots/1.db"});
     return 0;
 }
 
@@ -78,10 +58,10 @@ static void the_new_cluster_gets_its_own_snapshot_and_the_counters_go_on(void **
     (void)state;
     run_loop();
     run_loop();
-    assert_true(begun == 1 && abandoned == 0);
+    assert_true(fake.job.starts == 1 && fake.job.abandons == 0);
     change_cluster();
     run_loop();
-    assert_int_equal(begun, 2);
+    assert_int_equal(fake.job.starts, 2);
     assert_int_equal(sidecar.report.status.last_snapshot.cluster.value, NEW_CLUSTER);
     assert_int_equal(sidecar.usher.counters.snapshots_taken, 2);
 }
@@ -89,11 +69,10 @@ static void the_new_cluster_gets_its_own_snapshot_and_the_counters_go_on(void **
 static void a_running_command_is_abandoned(void **state)
 {
     (void)state;
-    progress = SNAPSHOT_RUNNING;
     run_loop();
     change_cluster();
     run_loop();
-    assert_true(abandoned == 1 && begun == 2);
+    assert_true(fake.job.abandons == 1 && fake.job.starts == 2);
 }
 
 static void what_was_observed_of_the_old_cluster_is_unknown(void **state)

@@ -11,13 +11,14 @@
 #include "fake_world.h"
 #include "scratch.h"
 #include "stubs/auth_store.h"
+#include "usher/admin/admin.h"
 #include "usher/users/entry_points.h"
 
 #define OUR_ROLE "etcd-usher/ours/app"
 #define OTHER_ROLE "etcd-usher/other/app"
 #define APP "'app': {'password': 'secret', 'readWrite': ['/app/'], 'read': ['/shared/']}"
 
-enum { STEPS_MAX = 20, RETRY_MS = 5000, RECHECK_MS = 60 * 1000 };
+enum { RETRY_MS = 5000, RECHECK_MS = 60 * 1000 };
 
 static struct fake_world fake;
 static struct sidecar sidecar;
@@ -49,6 +50,37 @@ static void raw_request(void *self, const char *address, const char *path, const
         fail_msg("after %s, the user cannot write %s", path, guarded_key);
 }
 
+/* The job runs to its end as soon as it is started, unless the test lets it hang. */
+static bool (*start_fake_job)(void *, const struct job *, const char *const[], int64_t, struct usher_error *);
+static bool job_hangs;
+
+static void keep_result(void *self, const char *line)
+{
+    (void)self;
+    snprintf(fake.job.result, sizeof fake.job.result, "%s", line);
+}
+
+static bool run_job(void *self, const struct job *job, const char *const arguments[], int64_t limit_ms,
+                    struct usher_error *err)
+{
+    static struct admin_command admin;
+    static struct usher_error failure;
+
+    assert_true(start_fake_job(self, job, arguments, limit_ms, err));
+    fake.job.state = JOB_RUNNING;
+    fake.job.result[0] = '\0';
+    if (job_hangs)
+        return true;
+    memset(&admin, 0, sizeof admin);
+    fake.settings.operands[0] = arguments[0];
+    fake.settings.operand_count = arguments[0] != NULL ? 1 : 0;
+    admin_init(&admin, &fake.settings, &fake.world, NULL);
+    admin.print = keep_result;
+    fake.job.state = admin_run(&admin, &admin_apply_users_ops, &failure) == USHER_EXIT_DONE ? JOB_DONE : JOB_FAILED;
+    fake.job.error = failure.text;
+    return true;
+}
+
 /* Replaces the file as the kubelet does, so that it has another inode. Apostrophes stand for quotation marks. */
 static void write_file(const char *text)
 {
@@ -75,6 +107,9 @@ static void begin(const char *folder)
 {
     fake_world_init(&fake, folder, 3);
     fake.world.maintenance.raw_request = raw_request;
+    start_fake_job = fake.world.jobs.start;
+    fake.world.jobs.start = run_job;
+    job_hangs = false;
     snprintf(fake.settings.users_file, PATH_BYTES, "%s/users.json", folder);
     fake_world_sidecar(&fake, &sidecar);
     auth_store_done(&etcd);
@@ -91,16 +126,13 @@ static int set_up(void **state)
     return 0;
 }
 
-/* Runs iterations until the task asks for no further one. Returns the number of requests that etcd handled. */
+/* One iteration may start the job, and the next gets its result. Returns the number of requests that etcd handled. */
 static unsigned run_pass(void)
 {
     unsigned before = etcd.requests;
 
-    for (int step = 0; step == 0 || sidecar.again_in_ms != 0; step++) {
-        assert_true(step < STEPS_MAX);
-        sidecar.again_in_ms = 0;
-        fake_world_take(&sidecar, &task_users);
-    }
+    fake_world_take(&sidecar, &task_users);
+    fake_world_take(&sidecar, &task_users);
     return etcd.requests - before;
 }
 
@@ -299,6 +331,65 @@ static void a_refusal_is_reported_once_and_checked_every_minute(void **state)
     assert_app_is_applied();
 }
 
+/* --- The job --- */
+static void begin_hanging_pass(const char *folder)
+{
+    begin(folder);
+    job_hangs = true;
+    list_users(APP);
+    run_pass();
+    assert_string_equal(fake.job.command_line, "apply-users take-over");
+    assert_int_equal(fake.job.stops, 0);
+}
+
+/* Two passes at once could undo each other's changes. */
+static void a_new_file_stops_the_pass_and_waits_for_its_end(void **state)
+{
+    begin_hanging_pass(*state);
+    list_users(APP);
+    run_pass();
+    assert_true(fake.job.stops > 0 && fake.job.starts == 1);
+
+    job_hangs = false;
+    fake.job.state = JOB_FAILED;
+    fake.job.error = "the command was interrupted";
+    run_pass();
+    assert_app_is_applied();
+}
+
+static void a_pass_stops_if_another_agent_becomes_responsible(void **state)
+{
+    begin_hanging_pass(*state);
+    sidecar.iteration.own.leader.value = 2;
+    run_pass();
+    assert_true(fake.job.stops > 0);
+}
+
+static void a_takeover_stops_if_another_site_gets_a_voter(void **state)
+{
+    begin_hanging_pass(*state);
+    sidecar.usher.record.slot_count--;
+    run_pass();
+    assert_true(fake.job.stops > 0);
+    fake.job.state = JOB_DONE;
+    run_pass();
+    assert_string_equal(fake.job.command_line, "apply-users");
+}
+
+static void a_job_that_keeps_crashing_is_reported(void **state)
+{
+    begin_hanging_pass(*state);
+    fake.job.error = "it was killed by signal 11";
+    for (int attempt = 0; attempt < 2; attempt++) {
+        assert_int_equal(warning(), REASON_UNKNOWN);
+        fake.job.state = JOB_FAILED;
+        run_pass();
+        run_pass_after(RETRY_MS);
+    }
+    assert_int_equal(warning(), REASON_USERS_NOT_APPLIED);
+    assert_non_null(strstr(fake.last_event_text, "signal 11"));
+}
+
 /* --- Failures --- */
 /* Returns false if the pass ended before the request. */
 static bool recovers_from_timeout(const char *folder, unsigned at_request, bool is_applied)
@@ -401,6 +492,10 @@ int main(void)
         TEST(only_a_new_file_or_term_starts_a_pass_and_that_changes_nothing),
         TEST(only_a_responsible_agent_sends_requests),
         TEST(a_refusal_is_reported_once_and_checked_every_minute),
+        TEST(a_new_file_stops_the_pass_and_waits_for_its_end),
+        TEST(a_pass_stops_if_another_agent_becomes_responsible),
+        TEST(a_takeover_stops_if_another_site_gets_a_voter),
+        TEST(a_job_that_keeps_crashing_is_reported),
         TEST(the_next_pass_repairs_a_timeout_at_any_request),
         TEST(the_second_failure_warns_and_slows_the_retries),
         TEST(a_missing_or_invalid_file_deletes_no_user),

@@ -15,6 +15,7 @@
 #include "usher/util/child.h"
 
 static struct child child;
+static const struct child_options captured = {.input_fd = -1, .output_fd = -1};
 
 static void run(const char *script, int64_t limit_ms)
 {
@@ -23,7 +24,7 @@ static void run(const char *script, int64_t limit_ms)
     struct usher_error err = {0};
 
     snprintf(text, sizeof text, "%s", script);
-    if (!child_start(&child, "/bin/sh", argv, environment, deadline_in_ms(limit_ms), &err))
+    if (!child_start(&child, "/bin/sh", argv, environment, &captured, deadline_in_ms(limit_ms), &err))
         fail_msg("%s", err.text);
 }
 
@@ -31,7 +32,7 @@ static void wait_for_exit(void) { FAKE_AWAIT(child_has_exited(&child)); }
 
 static void wait_for_output(void)
 {
-    FAKE_AWAIT(child_has_exited(&child) || child.output_bytes > 0);
+    FAKE_AWAIT(child_has_exited(&child) || child.output.bytes > 0);
     assert_false(child_has_exited(&child));
 }
 
@@ -41,12 +42,12 @@ static void output_is_captured(void **state)
     run("echo \"$WORD\"; echo trouble >&2", 60 * 1000);
     wait_for_exit();
     assert_true(child_succeeded(&child));
-    assert_string_equal(child.output, "from the environment\n");
-    assert_string_equal(child.errors, "trouble\n");
+    assert_string_equal(child.output.text, "from the environment\n");
+    assert_string_equal(child.errors.text, "trouble\n");
     assert_true(child_has_exited(&child));
 }
 
-/* The output exceeds both the pipe and the capture buffer. The child does not block, and the end of its stderr is kept.
+/* The output exceeds both the pipe and the capture buffer. The child does not block, and the end is kept.
  */
 static void excess_output_is_truncated(void **state)
 {
@@ -56,8 +57,8 @@ static void excess_output_is_truncated(void **state)
         60 * 1000);
     wait_for_exit();
     assert_false(child_succeeded(&child));
-    assert_memory_equal(child.output, "line 0\n", 7);
-    assert_string_equal(child.errors + child.errors_bytes - 9, "the last\n");
+    assert_string_equal(child.output.text + child.output.bytes - 11, "line 19999\n");
+    assert_string_equal(child.errors.text + child.errors.bytes - 9, "the last\n");
 }
 
 static void it_is_terminated_at_the_deadline(void **state)
@@ -68,7 +69,7 @@ static void it_is_terminated_at_the_deadline(void **state)
     child.deadline = deadline_in_ms(0);
     wait_for_exit();
     assert_true(child.is_terminating);
-    assert_string_equal(child.output, "up\ntold\n");
+    assert_string_equal(child.output.text, "up\ntold\n");
 }
 
 static void it_is_killed_if_it_ignores_sigterm(void **state)
@@ -104,7 +105,7 @@ static void a_missing_program_fails(void **state)
     struct usher_error err = {0};
 
     (void)state;
-    assert_true(child_start(&child, "/nowhere", nothing, nothing, deadline_in_ms(60 * 1000), &err));
+    assert_true(child_start(&child, "/nowhere", nothing, nothing, &captured, deadline_in_ms(60 * 1000), &err));
     wait_for_exit();
     assert_false(child_succeeded(&child));
 }

@@ -35,6 +35,11 @@ void observe_prompt_agents(const struct usher *usher);
  * answers. Call it before answers of other clusters are dropped from the view. */
 void observe_restored_cluster(struct usher *usher);
 
+/* -- observe_fetch.c -- */
+/* Starts the download of --restore-from to `path`, or follows it, and describes it in observed.restore_status. A failed
+ * download is retried after a delay. READY means that the file is complete; the caller must still judge it. */
+enum restore_state observe_fetch(struct usher *usher, const char *path);
+
 /* -- observe_restore_trial.c: fills facts.trial, while this member tries the snapshot. May take 10 s. -- */
 void observe_restore_trial(struct usher *usher);
 

@@ -1,0 +1,61 @@
+/* Downloads the snapshot that --restore-from names. That may take minutes, so it is a job. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "usher/member/restore/restore.h"
+
+/* A missing snapshot or permission may appear later. */
+enum { AGAIN_MS = 15 * 1000 };
+
+/* --decryption-key and --s3-credentials may name standard input. */
+static const struct job fetch_job = {.command = "fetch-snapshot", .inherits_input = true};
+
+/* Flattens the message's parts into one, because it becomes the evidence of another message. */
+static void note_failure(struct fetch_watch *fetch, const struct message *message, int64_t now_ms)
+{
+    struct message_parts parts = message_parts(message);
+
+    snprintf(fetch->problem, sizeof fetch->problem, "%.*s%s%.*s%s%.*s", (int)parts.headline.bytes, parts.headline.at,
+             parts.seen.bytes > 0 ? ": " : "", (int)parts.seen.bytes, parts.seen.at,
+             parts.next.bytes > 0 ? "; to fix it: " : "", (int)parts.next.bytes, parts.next.at);
+    fetch->again_at_ms = now_ms + AGAIN_MS;
+}
+
+static bool start(struct usher *usher, const char *path, int64_t now_ms)
+{
+    const struct world *world = usher->world;
+    const char *const arguments[] = {usher->settings->restore_from, path, NULL};
+    struct usher_error err = {0};
+
+    usher->observed.fetch.began_at_ms = now_ms;
+    if (world->jobs.start(world->self, &fetch_job, arguments, 0, &err))
+        return true;
+    note_failure(&usher->observed.fetch, &err.message, now_ms);
+    return false;
+}
+
+enum restore_state observe_fetch(struct usher *usher, const char *path)
+{
+    const struct world *world = usher->world;
+    struct observe_state *observed = &usher->observed;
+    int64_t now_ms = world_now_ms(world);
+    struct usher_error err = {0};
+    const struct json_t *unused;
+    enum job_state state = world->jobs.poll(world->self, &fetch_job, &unused, &err);
+
+    if (state == JOB_FAILED)
+        note_failure(&observed->fetch, &err.message, now_ms);
+    if (state != JOB_RUNNING && access(path, F_OK) == 0)
+        return RESTORE_READY;
+    if (usher->is_sidecar && !usher->settings->with_init) /* `init` fetches it */
+        return RESTORE_UNKNOWN;
+    if (state != JOB_RUNNING && (now_ms < observed->fetch.again_at_ms || !start(usher, path, now_ms))) {
+        snprintf(observed->restore_status, sizeof observed->restore_status, "%s", observed->fetch.problem);
+        return RESTORE_FAILED;
+    }
+    snprintf(observed->restore_status, sizeof observed->restore_status,
+             "fetching the snapshot from %.600s (%" PRId64 " s so far)", usher->settings->restore_from,
+             (now_ms - observed->fetch.began_at_ms) / 1000);
+    return RESTORE_FETCHING;
+}
