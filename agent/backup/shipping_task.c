@@ -75,7 +75,7 @@ static void ask(struct shipping_memory *memory, const struct iteration *iteratio
     struct shipping_others *others = &memory->others;
     struct agent_report reported[MEMBERS_MAX];
 
-    survey_agent(iteration->usher->world, list, only, deadline_in_ms(ASK_MS), reported);
+    survey_agent(iteration->usher->world, list, only, usher_deadline(iteration->usher, ASK_MS), reported);
     others->count = 0;
     for (size_t i = 0; i < list->count; i++) {
         if (!shares_backup(memory, iteration, list->members[i].id, &reported[i]))
@@ -268,7 +268,7 @@ static void follow_snapshots(struct shipping_memory *memory, const struct iterat
     if (memory->facts.revision > 0 && (memory->facts.shipper.is_running || memory->read_auth_at_ms == 0) &&
         iteration_is_due(iteration, &memory->read_auth_at_ms, memory->facts.every_ms)) {
         usher->world->etcd.read_disk_counters(usher->world->self, usher->settings->local_endpoint,
-                                              deadline_in_ms(ASK_MS), &counters);
+                                              usher_deadline(usher, ASK_MS), &counters);
         if (member_id_equals(counters.member, iteration->id))
             memory->auth_revision = counters.auth_revision;
     }

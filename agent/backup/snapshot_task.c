@@ -66,7 +66,7 @@ static void ask_others(struct snapshot_memory *memory, const struct iteration *i
     if (usher->record_store.read != NULL && iteration_read_record(iteration) && usher->record.state == RECORD_CLUSTER)
         learn(memory, iteration, &usher->record.snapshot);
     memory->another_in_progress = false;
-    survey_agents(world, &usher->view.list, deadline_in_ms(ASK_MS), reported);
+    survey_agents(world, &usher->view.list, usher_deadline(usher, ASK_MS), reported);
     memset(memory->stores_elsewhere, 0, sizeof memory->stores_elsewhere);
     for (size_t i = 0; i < usher->view.list.count; i++) {
         struct member_id id = usher->view.list.members[i].id;

@@ -78,8 +78,8 @@ static bool are_below_quota(const struct iteration *iteration, const struct alar
     for (size_t i = 0; i < count; i++)
         queries[i] = (struct member_query){.address = addresses[i], .source = STATUS_FROM_REQUEST};
     if (is_below) {
-        world->etcd.ask(world->self, queries, count, deadline_in_ms(CALL_MS));
-        world->etcd.read_flags(world->self, addresses, count, deadline_in_ms(CALL_MS), flags);
+        world->etcd.ask(world->self, queries, count, usher_deadline(iteration->usher, CALL_MS));
+        world->etcd.read_flags(world->self, addresses, count, usher_deadline(iteration->usher, CALL_MS), flags);
     }
     for (size_t i = 0; i < count && is_below; i++)
         is_below = queries[i].responded == TRI_YES && queries[i].status.db_size_bytes > 0 && flags[i].quota_bytes > 0 &&

@@ -94,8 +94,8 @@ static void judge_trust(struct certificates_memory *memory, const struct usher *
 static bool read_served(struct certificates_memory *memory, const struct usher *usher, enum kind kind, const char *url,
                         const char *authority_or_null)
 {
-    struct certificate_times chain =
-        usher->world->network.read_certificate(usher->world->self, url, authority_or_null, deadline_in_ms(ASK_MS));
+    struct certificate_times chain = usher->world->network.read_certificate(usher->world->self, url, authority_or_null,
+                                                                            usher_deadline(usher, ASK_MS));
 
     if (chain.until_s != 0 || !url_is_https(url))
         memory->chains[kind] = chain;

@@ -24,7 +24,7 @@ enum {
     WARN_AFTER_MS = 30 * 1000, /* a leader change or a running compaction needs no operator */
     REFUSED_AGAIN_MS = 60 * 1000,
     ASK_MS = 1000,
-    WRITE_MS = 5000,
+    WRITE_MS = 1500,
 };
 
 #define MB(bytes) ((double)(bytes) / 1e6)
@@ -44,7 +44,7 @@ static bool read_quotas(const struct usher *usher, struct no_space_facts *facts)
     }
     if (flags == NULL)
         return false;
-    usher->world->etcd.read_flags(usher->world->self, addresses, list->count, deadline_in_ms(ASK_MS), flags);
+    usher->world->etcd.read_flags(usher->world->self, addresses, list->count, usher_deadline(usher, ASK_MS), flags);
     for (size_t i = 0; i < list->count; i++) {
         const char *retention = etcd_flags_value(&flags[i].flags, FLAG_COMPACTION_RETENTION);
         facts->quota_bytes[i] = flags[i].quota_bytes > 0 ? flags[i].quota_bytes : etcd_flags_quota(&flags[i].flags);
@@ -103,7 +103,7 @@ static void disarm(struct no_space_memory *memory, const struct iteration *itera
     for (size_t i = 0; i < alarms->count && (i == 0 || answer.outcome == CALL_OK); i++)
         usher->world->maintenance.disarm_alarm(usher->world->self, usher->settings->local_endpoint,
                                                (struct alarm){ALARM_NO_SPACE, alarms->members[i]},
-                                               deadline_in_ms(WRITE_MS), &answer);
+                                               usher_deadline(usher, WRITE_MS), &answer);
     if (answer.outcome != CALL_OK) {
         memory->again_at_ms = now_ms + REFUSED_AGAIN_MS;
         log_warn("cannot disarm the NOSPACE alarm: %s", answer.message);
@@ -129,7 +129,7 @@ static bool snapshot_is_in_progress(const struct usher *usher)
 
     if (usher->settings->snapshot_every_ms == 0)
         return false;
-    survey_agents(world, &usher->view.list, deadline_in_ms(ASK_MS), reports);
+    survey_agents(world, &usher->view.list, usher_deadline(usher, ASK_MS), reports);
     for (size_t i = 0; i < usher->view.list.count; i++)
         is_taking |= reports[i].is_taking_snapshot;
     return is_taking;

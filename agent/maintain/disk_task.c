@@ -7,7 +7,7 @@
 #include "usher/member/tasks/own_disk.h"
 #include "usher/member/tasks/task.h"
 
-enum { SURVEY_EVERY_MS = 2 * DISK_WINDOW_MS, TRANSFER_MS = 3000 };
+enum { SURVEY_EVERY_MS = 2 * DISK_WINDOW_MS, TRANSFER_MS = 1500 };
 /* A leader that stalls causes one last entry. Its agent needs two windows and two election timeouts to report that. */
 enum { SURVEY_AFTER_WRITE_MS = 3 * SURVEY_EVERY_MS, SURVEY_AFTER_ELECTIONS = 2 };
 
@@ -81,7 +81,7 @@ static bool judge_own(struct disk_memory *memory, const struct iteration *iterat
         return false;
     facts.now_ms = now_ms;
     facts.election_timeout_ms = observe_election_timeout_ms(iteration->usher);
-    facts.counters = disk_read_counters(iteration, deadline_in_ms(DISK_READ_MS));
+    facts.counters = disk_read_counters(iteration, usher_deadline(iteration->usher, DISK_READ_MS));
     if (has_written) {
         memory->raft_index = raft_index;
         memory->survey_until_ms = now_ms + SURVEY_AFTER_WRITE_MS + SURVEY_AFTER_ELECTIONS * facts.election_timeout_ms;
@@ -106,7 +106,7 @@ static void survey_others(struct disk_memory *memory, const struct iteration *it
     if ((now_ms >= memory->survey_until_ms && !knows_a_problem(&memory->others)) ||
         !iteration_is_due(iteration, &memory->survey_at_ms, SURVEY_EVERY_MS))
         return;
-    disk_read_reports(iteration, deadline_in_ms(DISK_READ_MS), reports);
+    disk_read_reports(iteration, usher_deadline(iteration->usher, DISK_READ_MS), reports);
     memory->others = (struct member_disks){.read_at_ms = now_ms};
     memory->others_fsync_us = disk_slowest_other(list, reports, iteration->id);
     for (; memory->others.count < list->count; memory->others.count++) {
@@ -150,7 +150,7 @@ static void pass_leadership(struct disk_memory *memory, const struct iteration *
     seen = iteration_poll_all(iteration);
     if (iteration_now_ms(iteration) - now_ms >= DISK_READ_MS) /* a member is silent, although its agent is not */
         memory->try_at_ms = now_ms + SURVEY_AFTER_WRITE_MS;
-    disk_read_reports(iteration, deadline_in_ms(DISK_READ_MS), reports);
+    disk_read_reports(iteration, usher_deadline(usher, DISK_READ_MS), reports);
     target = leader_disk_choose(&(struct leader_site_facts){.seen = &seen, .reports = reports}, &ours,
                                 usher->settings->wants_to_lead);
     if (!member_id_is_known(target))
@@ -158,7 +158,7 @@ static void pass_leadership(struct disk_memory *memory, const struct iteration *
     memory->transferred_at_ms = now_ms;
     iteration_report(iteration, "move-leader", REASON_LEADER_DISK_SLOW, NULL);
     usher->world->etcd.move_leader(usher->world->self, usher->settings->local_endpoint, target,
-                                   deadline_in_ms(TRANSFER_MS), &answer);
+                                   usher_deadline(usher, TRANSFER_MS), &answer);
     if (answer.outcome != CALL_OK) {
         log_warn("the leadership transfer failed: %s", answer.message);
         return;

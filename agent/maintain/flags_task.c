@@ -56,7 +56,7 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
         names[count] = list->members[i].name;
         addresses[count++] = list->members[i].client_urls.url[0];
     }
-    usher->world->etcd.read_flags(usher->world->self, addresses, count, deadline_in_ms(ASK_MS), flags);
+    usher->world->etcd.read_flags(usher->world->self, addresses, count, usher_deadline(usher, ASK_MS), flags);
     if (flags[0].quota_bytes == 0 && !flags[0].flags.is_whole)
         return false;
     for (size_t i = 1; i < count && differences[0] == '\0'; i++)

@@ -5,7 +5,7 @@
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"
 
-enum { ASK_MS = 1000, TRANSFER_MS = 3000, ASK_AGAIN_MS = 15 * 1000 };
+enum { ASK_MS = 1000, TRANSFER_MS = 1500, ASK_AGAIN_MS = 15 * 1000 };
 
 struct leader_site_memory {
     struct member_id leader; /* as last seen */
@@ -40,7 +40,7 @@ static enum leader_site_verdict decide(const struct leader_site_memory *memory, 
     struct agent_report reports[MEMBERS_MAX];
     struct leader_site_facts facts = {.seen = &seen, .reports = reports, .leader_stable_ms = now_ms - memory->since_ms};
 
-    survey_agents(usher->world, &usher->view.list, deadline_in_ms(ASK_MS), reports);
+    survey_agents(usher->world, &usher->view.list, usher_deadline(usher, ASK_MS), reports);
     return leader_site_decide(&facts);
 }
 
@@ -54,7 +54,8 @@ static void transfer_to_us(const struct iteration *iteration, struct member_id l
     if (address == NULL)
         return;
     iteration_report(iteration, "move-leader", REASON_LEAD_COMES_BACK, NULL);
-    usher->world->etcd.move_leader(usher->world->self, address, iteration->id, deadline_in_ms(TRANSFER_MS), &answer);
+    usher->world->etcd.move_leader(usher->world->self, address, iteration->id, usher_deadline(usher, TRANSFER_MS),
+                                   &answer);
     if (answer.outcome == CALL_OK)
         usher->counters.leader_moves++;
     else

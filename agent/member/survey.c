@@ -104,7 +104,7 @@ static const char *leader_address(const struct survey *survey)
 }
 
 /* Reads the leader's metrics about each member whose sample is still open. Returns true if one remains open. */
-static bool sample_traffic(struct survey *survey, const struct world *world, const char *leader,
+static bool sample_traffic(struct survey *survey, const struct world *world, const char *leader, struct deadline by,
                            struct traffic_sample samples[MEMBERS_MAX])
 {
     struct member_query queries[MEMBERS_MAX];
@@ -117,7 +117,7 @@ static bool sample_traffic(struct survey *survey, const struct world *world, con
             queries[count++] = (struct member_query){.address = leader, .about = survey->of[i].id};
         }
     if (count > 0)
-        world->etcd.ask(world->self, queries, count, deadline_in_ms(PEER_METRICS_READ_MS));
+        world->etcd.ask(world->self, queries, count, deadline_earlier(by, deadline_in_ms(PEER_METRICS_READ_MS)));
     for (size_t k = 0; k < count; k++) {
         survey->of[members[k]].signs.has_traffic = traffic_sample_add(&samples[members[k]], &queries[k].metrics);
         is_any_open |= samples[members[k]].is_open;
@@ -127,7 +127,7 @@ static bool sample_traffic(struct survey *survey, const struct world *world, con
 
 /* A healthy member's client URL may be unreachable from here: old machines advertise localhost, and other networks use
  * their own names. The leader knows, because it receives traffic from every running member many times a second. */
-void survey_measure_traffic(struct survey *survey, const struct world *world)
+void survey_measure_traffic(struct survey *survey, const struct world *world, struct deadline by)
 {
     const char *leader = leader_address(survey);
     struct traffic_sample samples[MEMBERS_MAX] = {{.is_open = false}};
@@ -135,12 +135,12 @@ void survey_measure_traffic(struct survey *survey, const struct world *world)
 
     for (size_t i = 0; i < survey->count; i++)
         samples[i].is_open = survey->of[i].is_started_voter && member_health_depends_on_traffic(&survey->of[i].signs);
-    if (leader == NULL || !sample_traffic(survey, world, leader, samples))
+    if (leader == NULL || !sample_traffic(survey, world, leader, by, samples))
         return;
-    until = deadline_in_ms(TRAFFIC_MS);
+    until = deadline_earlier(by, deadline_in_ms(TRAFFIC_MS));
     do
         (void)world->clock.wait(world->self, deadline_in_ms(TRAFFIC_EVERY_MS));
-    while (sample_traffic(survey, world, leader, samples) && deadline_left_ms(until) > 0);
+    while (sample_traffic(survey, world, leader, by, samples) && deadline_left_ms(until) > 0);
 }
 
 static bool was_silent_in_poll(const struct cluster_view *view, const char *url)
@@ -187,6 +187,12 @@ void survey_members(const struct world *world, const struct cluster_view *view, 
 void survey_health(const struct world *world, const struct cluster_view *view, enum poll_extent extent,
                    struct quorum_health *out)
 {
+    survey_health_by(world, view, extent, deadline_never(), out);
+}
+
+void survey_health_by(const struct world *world, const struct cluster_view *view, enum poll_extent extent,
+                      struct deadline by, struct quorum_health *out)
+{
     struct survey survey;
     bool wanted[MEMBERS_MAX] = {false};
 
@@ -197,8 +203,8 @@ void survey_health(const struct world *world, const struct cluster_view *view, e
     for (size_t i = 0; i < survey.count; i++)
         wanted[i] =
             member_health_judge(&survey.of[i].signs) != MEMBER_HEALTHY && member_is_started(&view->list.members[i]);
-    survey_ask(&survey, world, wanted, deadline_in_ms(HEALTH_POLL_MS));
-    survey_measure_traffic(&survey, world);
+    survey_ask(&survey, world, wanted, deadline_earlier(by, deadline_in_ms(HEALTH_POLL_MS)));
+    survey_measure_traffic(&survey, world, by);
     for (size_t i = 0; i < survey.count; i++) {
         out->is_healthy[i] = member_health_judge(&survey.of[i].signs) == MEMBER_HEALTHY;
         out->is_silent[i] = survey.of[i].signs.response == RESPONSE_NONE;

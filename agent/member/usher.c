@@ -24,8 +24,18 @@ void usher_init(struct usher *usher, const struct settings *settings, const stru
     usher->progress.observing_since_ms = usher->progress.last_wait_line_ms = -1;
 }
 
+struct deadline usher_deadline(const struct usher *usher, int64_t wanted_ms)
+{
+    const struct call_limit *limit = &usher->call_limit;
+
+    return limit->grant != NULL ? limit->grant(limit->self, wanted_ms) : deadline_in_ms(wanted_ms);
+}
+
+void usher_prepare_call(const struct usher *usher, int64_t limit_ms) { (void)usher_deadline(usher, limit_ms); }
+
 void usher_event(const struct usher *usher, bool is_warning, const char *reason, const struct message *message)
 {
+    usher_prepare_call(usher, EVENT_MS);
     usher->world->kube.record_event(usher->world->self, is_warning, reason, message);
 }
 
@@ -109,7 +119,7 @@ int64_t usher_read_quota(const struct usher *usher)
     const char *address = usher->settings->local_endpoint;
     struct member_settings flags = {0};
 
-    usher->world->etcd.read_flags(usher->world->self, &address, 1, deadline_in_ms(QUOTA_READ_MS), &flags);
+    usher->world->etcd.read_flags(usher->world->self, &address, 1, usher_deadline(usher, QUOTA_READ_MS), &flags);
     return flags.quota_bytes;
 }
 

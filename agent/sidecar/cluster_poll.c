@@ -104,7 +104,7 @@ static void run_round(struct cluster_poll *poller, struct round *round)
     for (size_t i = 0; i < round->seen.member_count; i++)
         add_member(round, poller->settings, &round->seen.members[i]);
     survey_ask(survey, &world, NULL, deadline_in_ms(POLL_TIMEOUT_MS));
-    survey_measure_traffic(survey, &world);
+    survey_measure_traffic(survey, &world, deadline_never());
     poller->cluster = survey->cluster;
     poller->committed_index = survey_highest_index(survey);
     for (size_t i = 0; i < survey->count; i++)

@@ -1,16 +1,14 @@
-/* The sidecar's main loop, and the table of its tasks. */
+/* The sidecar's main loop. task_table.c lists its tasks. */
 #include "usher/member/tasks/sidecar.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "usher/backup/entry_points.h"
+#include "optional_task.h"
+#include "task_table.h"
 #include "usher/cluster/record_owner.h"
-#include "usher/maintain/entry_points.h"
-#include "usher/member/entry_points.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/tasks/grace.h"
-#include "usher/users/entry_points.h"
 #include "usher/util/log.h"
 #include "usher/volume/wal_header.h"
 
@@ -22,59 +20,6 @@ enum { ITERATION_LONG_MS = 500, ITERATION_AFTER_LONG_MS = 100 };
 enum { PROBE_EVERY_MS = 25, ITERATION_COMING_UP_MS = 50, COMING_UP_MS = 60 * 1000 };
 /* How long a task may keep using the result of one poll. */
 enum { POLL_VALID_MS = 1000 };
-
-enum when {
-    ALWAYS = 1,
-    UNLESS_ASKED,   /* skipped while a leave request is pending */
-    AS_TIME_ALLOWS, /* Like UNLESS_ASKED, but time-boxed: the next iteration resumes after the task that overran. */
-    WHEN_ASKED,     /* for a leave request: runs last, even after an interrupted poll */
-};
-
-/* The tasks, in the order in which they run. */
-static const struct {
-    const struct sidecar_task *task;
-    enum when when;
-} tasks[] = {
-    {&task_owner, ALWAYS},                /* does the set record belong to this StatefulSet? */
-    {&task_restore, ALWAYS},              /* a restore request stops etcd; during an outage, name the best source */
-    {&task_join, ALWAYS},                 /* etcd is down: may it start, join or bootstrap? */
-    {&task_inherited_alarms, ALWAYS},     /* from the snapshot; must run before task_reconcile confirms the bootstrap */
-    {&task_reconcile, ALWAYS},            /* updates the plan, usher.json and set record; handles our removal */
-    {&task_shipping, ALWAYS},             /* who uploads the changes? May request a snapshot of the next task */
-    {&task_snapshot, ALWAYS},             /* is a scheduled snapshot due, and should this member take it? */
-    {&task_missed_publish, UNLESS_ASKED}, /* our learner has its data, but its etcd waits for a timeout */
-    {&task_promote, UNLESS_ASKED},        /* promotes our learner, and decides when our voter is ready */
-    {&task_peers, UNLESS_ASKED},          /* no quorum: does the StatefulSet have, and want, the other pods? */
-    {&task_last_data, AS_TIME_ALLOWS},    /* no quorum for a while: what does our volume hold? */
-    {&task_volume, AS_TIME_ALLOWS},       /* could our volume follow a restore? */
-    {&task_disk, AS_TIME_ALLOWS},         /* is a member's disk slow or stalled? */
-    {&task_orphan, AS_TIME_ALLOWS},       /* a learner of our set that its own agent does not promote */
-    {&task_blocker, AS_TIME_ALLOWS},      /* a learner that was added and never started */
-    {&task_ghost, AS_TIME_ALLOWS},        /* a dead member of our set that was scaled down */
-    {&task_janitor, AS_TIME_ALLOWS},      /* any dead member, with --janitor-after */
-    {&task_urls, AS_TIME_ALLOWS},         /* our peer URLs in the member list */
-    {&task_data, AS_TIME_ALLOWS},         /* etcd keeps exiting: is its data damaged? */
-    {&task_flags, AS_TIME_ALLOWS},        /* after a join: do our etcd's flags match the others'? */
-    {&task_clusters, AS_TIME_ALLOWS},     /* without a set record: could our member bootstrap a second cluster? */
-    {&task_split_brain, AS_TIME_ALLOWS},  /* is a cluster that ours replaced, or that replaced ours, running too? */
-    {&task_certificates, AS_TIME_ALLOWS}, /* warns before a certificate expires */
-    {&task_archives, AS_TIME_ALLOWS},     /* how much space does old data take? */
-    {&task_auth, AS_TIME_ALLOWS},         /* we have credentials: does etcd require them? */
-    {&task_users, AS_TIME_ALLOWS},        /* does etcd have the application users of --users-file? */
-    {&task_grace, AS_TIME_ALLOWS},        /* reads the grace period early: the API may be down at termination */
-    {&task_alarms, AS_TIME_ALLOWS},       /* which alarms are active, and what clears them? */
-    {&task_quota, AS_TIME_ALLOWS},        /* is our database nearly full? */
-    {&task_defrag_schedule, AS_TIME_ALLOWS}, /* defragments on schedule, or immediately on NOSPACE */
-    {&task_leader_site, AS_TIME_ALLOWS},     /* should the leadership return to our site? */
-    {&task_leave, WHEN_ASKED},               /* may our member leave, and may our etcd stop now? */
-};
-enum { TASKS = sizeof tasks / sizeof tasks[0] };
-_Static_assert(sizeof tasks / sizeof tasks[0] <= SIDECAR_TASKS_MAX, "SIDECAR_TASKS_MAX is too small");
-
-/* The tasks whose state outlives a cluster, because it describes the pod or a request that is in progress. The state
- * of every other task is zeroed when the cluster ID changes. */
-static const struct sidecar_task *const pod_tasks[] = {&task_restore, &task_certificates, &task_archives, &task_grace,
-                                                       &task_leave};
 
 bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
                   const struct record_store *store_or_null, const struct leave_channel *channel,
@@ -95,9 +40,9 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
     iteration->leave_limit_ms = settings->leave_timeout_ms;
     if (store_or_null == NULL)
         member_state_change(&iteration->state, MEMBER_STATE_RECORDED);
-    for (size_t i = 0; i < TASKS; i++) {
-        sidecar->memory[i] = calloc(1, tasks[i].task->memory_bytes);
-        if (sidecar->memory[i] == NULL && tasks[i].task->memory_bytes > 0)
+    for (size_t i = 0; i < task_count; i++) {
+        sidecar->memory[i] = calloc(1, task_table[i].task->memory_bytes);
+        if (sidecar->memory[i] == NULL && task_table[i].task->memory_bytes > 0)
             return usher_error_set(err, "out of memory");
     }
     return true;
@@ -105,18 +50,10 @@ bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, cons
 
 void sidecar_done(struct sidecar *sidecar)
 {
-    for (size_t i = 0; i < TASKS; i++) {
+    for (size_t i = 0; i < task_count; i++) {
         free(sidecar->memory[i]);
         sidecar->memory[i] = NULL;
     }
-}
-
-static bool is_pod_task(const struct sidecar_task *task)
-{
-    for (size_t i = 0; i < sizeof pod_tasks / sizeof pod_tasks[0]; i++)
-        if (pod_tasks[i] == task)
-            return true;
-    return false;
 }
 
 /* The second half of sidecar_set_cluster(). It runs between tasks, because a task may poll while it uses its state. */
@@ -128,10 +65,10 @@ static void reset_stale_tasks(struct sidecar *sidecar)
         return;
     sidecar->tasks_are_stale = false;
     world->jobs.abandon_all(world->self);
-    for (size_t i = 0; i < TASKS; i++) {
-        if (is_pod_task(tasks[i].task) || sidecar->memory[i] == NULL)
+    for (size_t i = 0; i < task_count; i++) {
+        if ((task_table[i].flags & TASK_OUTLIVES_CLUSTER) != 0 || sidecar->memory[i] == NULL)
             continue;
-        memset(sidecar->memory[i], 0, tasks[i].task->memory_bytes);
+        memset(sidecar->memory[i], 0, task_table[i].task->memory_bytes);
         sidecar->polls_all[i] = false;
     }
 }
@@ -167,25 +104,24 @@ static bool took_long(const struct sidecar *sidecar, int64_t began_ms)
     return world_now_ms(sidecar->usher.world) - began_ms >= ITERATION_LONG_MS;
 }
 
-/* In a copied namespace, any other task would act on the original's members and backups. */
-static bool may_run(const struct sidecar *sidecar, const struct sidecar_task *task)
-{
-    return task == &task_owner || task == &task_join || record_owner_may_act(&sidecar->usher.record);
-}
-
 static void run_task(struct sidecar *sidecar, size_t task_index)
 {
+    const struct task_row *row = &task_table[task_index];
+
     reset_stale_tasks(sidecar);
-    if (!may_run(sidecar, tasks[task_index].task))
+    if ((row->flags & TASK_FOR_ANY_OWNER) == 0 && !record_owner_may_act(&sidecar->usher.record))
         return;
     sidecar->task_index = task_index;
-    tasks[task_index].task->run_iteration(sidecar->memory[task_index], &sidecar->iteration);
+    if ((row->flags & TASK_OPTIONAL) != 0)
+        optional_task_run(sidecar, row->task, sidecar->memory[task_index]);
+    else
+        row->task->run_iteration(sidecar->memory[task_index], &sidecar->iteration);
 }
 
-static void run_tasks(struct sidecar *sidecar, enum when when)
+static void run_tasks(struct sidecar *sidecar, enum task_phase phase)
 {
-    for (size_t i = 0; i < TASKS; i++)
-        if (tasks[i].when == when)
+    for (size_t i = 0; i < task_count; i++)
+        if (task_table[i].phase == phase)
             run_task(sidecar, i);
 }
 
@@ -194,19 +130,20 @@ static void run_time_boxed_tasks(struct sidecar *sidecar)
 {
     int64_t began_ms = world_now_ms(sidecar->usher.world);
 
-    for (size_t i = 0; i < TASKS && !took_long(sidecar, began_ms); i++) {
-        if (tasks[sidecar->next_task].when == AS_TIME_ALLOWS)
+    for (size_t i = 0; i < task_count && !took_long(sidecar, began_ms); i++) {
+        if (task_table[sidecar->next_task].phase == PHASE_AS_TIME_ALLOWS)
             run_task(sidecar, sidecar->next_task);
-        sidecar->next_task = (sidecar->next_task + 1) % TASKS;
+        sidecar->next_task = (sidecar->next_task + 1) % task_count;
     }
 }
 
 static void publish(struct sidecar *sidecar)
 {
     reset_stale_tasks(sidecar);
-    for (size_t i = 0; i < TASKS; i++)
-        if (tasks[i].task->report != NULL)
-            tasks[i].task->report(sidecar->memory[i], &sidecar->report);
+    for (size_t i = 0; i < task_count; i++)
+        if (task_table[i].task->report != NULL)
+            task_table[i].task->report(sidecar->memory[i], &sidecar->report);
+    sidecar->published_read_at_ms = sidecar->iteration.quorum_read_at_ms;
     sidecar->publish(sidecar->publish_self, sidecar);
 }
 
@@ -236,20 +173,23 @@ static void run_iteration(struct sidecar *sidecar)
     read_plan(sidecar);
     sidecar_poll(sidecar);
     polled_at_ms = world_now_ms(world);
+    sidecar->poll_ms = polled_at_ms - began_ms;
     if (sidecar->usher.view.live == LIVE_UNKNOWN) { /* the poll was interrupted */
         sidecar->again_in_ms = 1;
         return;
     }
     sidecar->iteration.is_prompted = sidecar->take_prompt != NULL && sidecar->take_prompt(sidecar->take_poke_self);
-    run_tasks(sidecar, ALWAYS);
+    run_tasks(sidecar, PHASE_ALWAYS);
     if (sidecar->iteration.asked == LEAVE_NOT_ASKED) {
-        run_tasks(sidecar, UNLESS_ASKED);
+        run_tasks(sidecar, PHASE_UNLESS_ASKED);
         rerun_task(sidecar, polled_at_ms);
         if (iteration_is_serving_voter(&sidecar->iteration)) /* readiness must not wait for the remaining tasks */
             publish(sidecar);
-        if (!sidecar->poll.local_is_enough) /* otherwise the next iteration is urgent */
-            run_time_boxed_tasks(sidecar);
     }
+    run_tasks(sidecar, PHASE_BACKUP);
+    /* With `local_is_enough`, the next iteration is urgent. */
+    if (sidecar->iteration.asked == LEAVE_NOT_ASKED && !sidecar->poll.local_is_enough)
+        run_time_boxed_tasks(sidecar);
     read_plan(sidecar);
     if (sidecar->again_in_ms == 0)
         sidecar->again_in_ms = ITERATION_MS;
@@ -265,7 +205,7 @@ static bool answer_leave_request(struct sidecar *sidecar)
     if (sidecar->iteration.asked == LEAVE_NOT_ASKED)
         sidecar->iteration.leaving_since_ms = -1;
     else
-        run_tasks(sidecar, WHEN_ASKED);
+        run_tasks(sidecar, PHASE_WHEN_ASKED);
     return sidecar->iteration.leaving_since_ms < 0;
 }
 

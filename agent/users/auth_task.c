@@ -21,7 +21,7 @@ struct auth_memory {
 static enum tri check(const struct usher *usher)
 {
     return usher->world->maintenance.auth_is_enabled(usher->world->self, usher->settings->local_endpoint,
-                                                     deadline_in_ms(CALL_MS));
+                                                     usher_deadline(usher, CALL_MS));
 }
 
 /* A newer set record may end a wait, or show that there is one. */

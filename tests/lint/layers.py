@@ -113,6 +113,23 @@ def check_layers() -> list[str]:
     return problems
 
 
+def text_of(path: str) -> str:
+    with open(path, encoding="utf-8") as file:
+        return file.read()
+
+
+def check_optional_tasks() -> list[str]:
+    """The loop can limit a feature's task only if its row says so, and it asks for its deadlines."""
+    problems, table = [], text_of("agent/sidecar/task_table.c")
+    for path in sources():
+        text = text_of(path)
+        tasks = re.findall(r"^const struct sidecar_task (\w+)", text, re.M) if directory_of(path) != "member" else []
+        problems += [f"{path}: the row of {task} lacks TASK_OPTIONAL" for task in tasks if not re.search(rf"&{task},.*TASK_OPTIONAL", table)]
+        if tasks and re.search(r"\bdeadline_(in_ms|never)\(", text):
+            problems.append(f"{path}: an optional task takes its deadlines from usher_deadline()")
+    return problems
+
+
 def pure_files() -> list[str]:
     return [path for path in sources() if matches(path, PURE)]
 
@@ -126,7 +143,7 @@ def main() -> int:
     if sys.argv[1] == "pure-files":
         print("\n".join(pure_files()))
         return 0
-    problems = {"layers": check_layers, "purity": check_purity}[sys.argv[1]]()
+    problems = {"layers": check_layers, "purity": check_purity, "optional-tasks": check_optional_tasks}[sys.argv[1]]()
     print("\n".join(problems))
     return 1 if problems else 0
 

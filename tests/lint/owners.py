@@ -19,6 +19,7 @@ OWNERS = {
     "other_learner": ["member/usher.c", "member/tasks/iteration.c"],
     "advice": ["member/restore/restore_advice.c"],
     "restore_wait": ["member/restore/restore_deadline.c"],
+    "call_limit": ["sidecar/optional_task.c"],
     "question": ["member/join/question.c"],
     "is_sidecar": ["sidecar/loop.c"],
     "has_seen_other_site": ["member/tasks/reconcile.c", "member/tasks/iteration.c"],

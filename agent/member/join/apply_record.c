@@ -27,7 +27,7 @@ struct set_record *apply_record_edit(struct usher *usher)
 /* Writes the edited copy. */
 bool apply_record_swap(struct usher *usher, struct deadline deadline, struct usher_error *err)
 {
-    struct deadline by = deadline_earlier(deadline, deadline_in_ms(RECORD_SWAP_MS));
+    struct deadline by = deadline_earlier(deadline, usher_deadline(usher, RECORD_SWAP_MS));
     bool is_conflict = false;
 
     observe_expire_record(usher); /* whatever the outcome, read it again before the next decision */

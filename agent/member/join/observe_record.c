@@ -15,7 +15,7 @@ static void read_our_set(const struct usher *usher, struct stateful_set_facts *o
     if (named.name[0] == '\0')
         out->answer = API_NOT_FOUND;
     else
-        usher->world->kube.read_set(usher->world->self, named.name, deadline_in_ms(API_READ_MS), out, err);
+        usher->world->kube.read_set(usher->world->self, named.name, usher_deadline(usher, API_READ_MS), out, err);
 }
 
 static bool volume_may_be_from_elsewhere(const struct settings *settings)
@@ -49,7 +49,7 @@ static bool read_and_judge(struct usher *usher, const struct record_ownership *b
     struct set_record *record = &usher->record;
     struct owner_evidence evidence = {0};
 
-    if (!usher->record_store.read(usher->record_store.self, deadline_in_ms(RECORD_READ_MS), record, err))
+    if (!usher->record_store.read(usher->record_store.self, usher_deadline(usher, RECORD_READ_MS), record, err))
         return false;
     if (record_owner_needs_evidence(record, before)) {
         read_our_set(usher, &evidence.set, err);

@@ -104,7 +104,7 @@ static void finish_poll(struct split_brain_memory *memory, const struct usher *u
     bool scans =
         memory->members_are_suspect || cluster_id_is_known(memory->found.id) || usher->record.forgotten_count > 0;
 
-    survey_measure_traffic(&memory->survey, usher->world);
+    survey_measure_traffic(&memory->survey, usher->world, deadline_never());
     memory->step = scans ? STEP_SCAN : STEP_POLL;
 }
 

@@ -1,5 +1,6 @@
 /* The poll at the start of each iteration: the local etcd, and the other members when needed. */
 #include "usher/cluster/known_bad.h"
+
 #include "usher/cluster/member_health.h"
 #include "usher/cluster/quorum.h"
 #include "usher/cluster/record_restore.h"
@@ -7,6 +8,7 @@
 #include "usher/member/tasks/sidecar.h"
 #include "usher/util/log.h"
 #include "usher/volume/data_health.h"
+#include <stdlib.h>
 
 enum { POLL_MS = 2000, REMOTE_MEMBER_MS = 1000, SEEDS_RETRY_MS = 5000, WRONG_ADDRESS_MS = 30 * 1000 };
 enum {
@@ -67,6 +69,11 @@ static enum tri port_accepts(const struct endpoint_view *own)
     return own->reach == REACH_ACCEPTS ? TRI_YES : TRI_UNKNOWN;
 }
 
+static bool has_served_read(const struct endpoint_view *own)
+{
+    return own->state == ENDPOINT_SERVING || own->has_quorum;
+}
+
 static void update_own_etcd(struct sidecar *sidecar)
 {
     const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
@@ -76,7 +83,7 @@ static void update_own_etcd(struct sidecar *sidecar)
         return;
     sidecar->iteration.own = (struct own_etcd){
         .answered = member_id_is_known(own->member) && cluster_id_is_known(own->cluster),
-        .has_quorum = own->state == ENDPOINT_SERVING || own->has_quorum,
+        .has_quorum = has_served_read(own),
         .port_accepts = port_accepts(own),
         .is_learner = own->is_learner,
         .leader = own->leader,
@@ -137,11 +144,14 @@ static void report_access(struct sidecar *sidecar)
     usher_warn(usher, access, "AccessRefused", &message);
 }
 
+static bool is_ours(const struct iteration *iteration, const struct endpoint_view *own)
+{
+    return member_id_equals(own->member, iteration->id) && cluster_id_equals(own->cluster, iteration->cluster);
+}
+
 static bool answers_as_us(const struct sidecar *sidecar)
 {
-    const struct endpoint_view *own = &sidecar->usher.view.endpoints[0];
-    return sidecar->iteration.own.answered && member_id_equals(own->member, sidecar->iteration.id) &&
-           cluster_id_equals(own->cluster, sidecar->iteration.cluster);
+    return sidecar->iteration.own.answered && is_ours(&sidecar->iteration, &sidecar->usher.view.endpoints[0]);
 }
 
 static void set_identity(struct sidecar *sidecar, struct cluster_id cluster, struct member_id id)
@@ -395,6 +405,29 @@ void sidecar_poll(struct sidecar *sidecar)
     update_membership(sidecar, began_ms);
 }
 
+/* The running task may be using the view, so this poll has another. */
+bool sidecar_renew_quorum_read(struct sidecar *sidecar)
+{
+    const struct world *world = sidecar->usher.world;
+    struct iteration *iteration = &sidecar->iteration;
+    struct poll_request request = {.first_linearizable_read_is_enough = true,
+                                   .includes_own = true,
+                                   .wanted = iteration->cluster,
+                                   .wanted_is_ours = true};
+    struct cluster_view *view = calloc(1, sizeof *view);
+    int64_t began_ms = world_now_ms(world);
+    bool is_read;
+
+    observe_add_address(&request, sidecar->usher.settings->local_endpoint, true);
+    is_read = view != NULL && world->etcd.poll(world->self, &request, deadline_in_ms(POLL_MS), view, NULL) &&
+              view->endpoint_count > 0 && has_served_read(&view->endpoints[0]) &&
+              is_ours(iteration, &view->endpoints[0]);
+    if (is_read)
+        iteration->quorum_read_at_ms = began_ms;
+    free(view);
+    return is_read;
+}
+
 void iteration_poll_again(const struct iteration *iteration) { sidecar_poll(iteration->sidecar); }
 
 struct cluster_facts iteration_poll_all(const struct iteration *iteration)
@@ -403,10 +436,12 @@ struct cluster_facts iteration_poll_all(const struct iteration *iteration)
     struct cluster_facts cluster = {
         .view = &usher->view, .record = &usher->record, .ours = iteration->id, .cluster = iteration->cluster};
 
+    usher_prepare_call(usher, POLL_MS);
     iteration->sidecar->poll.waits_for_all = true;
     sidecar_poll(iteration->sidecar);
     iteration->sidecar->poll.waits_for_all = false;
     cluster.leader = iteration->own.leader;
-    survey_health(usher->world, &usher->view, POLL_WAITED_FOR_ALL, &cluster.health);
+    survey_health_by(usher->world, &usher->view, POLL_WAITED_FOR_ALL, usher_deadline(usher, HEALTH_SURVEY_MS),
+                     &cluster.health);
     return cluster;
 }

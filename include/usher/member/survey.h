@@ -8,6 +8,7 @@
 
 /* Deadlines for one round of requests. A member that takes longer counts as unhealthy, which only delays a change. */
 enum { HEALTH_POLL_MS = 1000, PEER_METRICS_READ_MS = 1000 };
+enum { HEALTH_SURVEY_MS = 5000 }; /* more than all steps of survey_health() together */
 
 struct surveyed_member {
     struct member_id id;
@@ -48,7 +49,7 @@ void survey_ask(struct survey *survey, const struct world *world, const bool *wa
 uint64_t survey_highest_index(const struct survey *survey);
 /* Measures the leader's traffic from the voters whose health depends on it. That takes one request for a member that
  * has exited, 100 ms for one that runs, and a second if etcd has not noticed its loss yet. */
-void survey_measure_traffic(struct survey *survey, const struct world *world);
+void survey_measure_traffic(struct survey *survey, const struct world *world, struct deadline by);
 
 /* survey_begin() and survey_ask() in one. */
 void survey_members(const struct world *world, const struct cluster_view *view, const bool wanted[MEMBERS_MAX],
@@ -57,6 +58,9 @@ void survey_members(const struct world *world, const struct cluster_view *view, 
 /* Judges the view's members. Sends requests only about those that the poll has not shown to be healthy. */
 void survey_health(const struct world *world, const struct cluster_view *view, enum poll_extent extent,
                    struct quorum_health *out);
+/* The same, but a member that is not shown to be healthy by the deadline counts as unhealthy. */
+void survey_health_by(const struct world *world, const struct cluster_view *view, enum poll_extent extent,
+                      struct deadline by, struct quorum_health *out);
 
 /* -- single questions -- */
 /* Returns true if some etcd at `address` has reported its status. */

@@ -116,6 +116,12 @@ struct join_progress {
     bool last_logged_had_permit; /* that message named a permit that would help */
 };
 
+/* Shortens the deadlines of calls while an optional task runs (agent/sidecar/optional_task.h). Zeroed = no limit. */
+struct call_limit {
+    struct deadline (*grant)(void *self, int64_t wanted_ms);
+    void *self;
+};
+
 struct usher {
     /* -- set by usher_init() -- */
     const struct settings *settings;
@@ -135,6 +141,7 @@ struct usher {
     struct observe_state observed;
     struct apply_history applied;
     struct join_progress progress;
+    struct call_limit call_limit;
     struct learner_watch other_learner; /* usher.c */
     struct {
         char text[RESTORE_ADVICE_BYTES];
@@ -157,6 +164,12 @@ struct usher {
  * Borrows settings, world and store. */
 void usher_init(struct usher *usher, const struct settings *settings, const struct world *world,
                 const struct record_store *store_or_null);
+
+/* Returns the deadline for a call that is about to be made, and should get `wanted_ms`. An optional task may get less,
+ * and must take all its deadlines from here. Call it once for each call. */
+struct deadline usher_deadline(const struct usher *usher, int64_t wanted_ms);
+/* Announces a call that has a limit of its own, and must not be cut short. */
+void usher_prepare_call(const struct usher *usher, int64_t limit_ms);
 
 /* Records an event on our pod, if there is an API; best effort. `reason` is CamelCase. */
 void usher_event(const struct usher *usher, bool is_warning, const char *reason, const struct message *message);

@@ -10,6 +10,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "sidecar/optional_task.h"
 #include "sidecar/publish.h"
 #include "usher/member/entry_points.h"
 #include "usher/status/probe_verdict.h"
@@ -193,6 +194,142 @@ static void a_blocked_task_does_not_delay_the_latest_read(void **state)
     assert_in_range(oldest_read_ms, 1000, HEALTH_QUORUM_READ_MS - 1000);
 }
 
+/* --- Optional tasks --- */
+static unsigned slow_calls;
+
+static void use_up(struct deadline deadline)
+{
+    assert_in_range(deadline_left_ms(deadline), 0, OPTIONAL_CALL_MS);
+    slow_calls++;
+    fake_clock_advance(deadline_left_ms(deadline));
+}
+
+static enum tri slow_auth_check(void *self, const char *address, struct deadline deadline)
+{
+    (void)self, (void)address;
+    use_up(deadline);
+    return TRI_NO;
+}
+
+static void slow_request(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
+                         struct plain_response *out)
+{
+    (void)self, (void)address, (void)path, (void)body, (void)out;
+    use_up(deadline);
+}
+
+static void slow_flags(void *self, const char *const *addresses, size_t count, struct deadline deadline,
+                       struct member_settings *out)
+{
+    (void)self, (void)addresses, (void)count, (void)out;
+    use_up(deadline);
+}
+
+static void slow_reports(void *self, const struct member_list *list, struct deadline deadline,
+                         struct agent_report out[MEMBERS_MAX])
+{
+    (void)self, (void)list, (void)out;
+    use_up(deadline);
+}
+
+static struct certificate_times slow_certificate(void *self, const char *url, const char *authority_or_null,
+                                                 struct deadline deadline)
+{
+    (void)self, (void)url, (void)authority_or_null;
+    use_up(deadline);
+    return (struct certificate_times){0};
+}
+
+static void slow_event(void *self, bool is_warning, const char *reason, const struct message *message)
+{
+    (void)self, (void)is_warning, (void)reason, (void)message;
+    use_up(deadline_in_ms(EVENT_MS));
+}
+
+/* etcd serves reads. Every feature is enabled, and each of its calls takes all the time that it is given. */
+static void slow_optional_tasks_do_not_make_a_voter_unready(void **state)
+{
+    static const char users[] = "{\"owner\": \"o\", \"users\": {\"a\": {\"password\": \"p\"}}}";
+    struct settings *settings = &fake.settings;
+
+    get_ready();
+    snprintf(settings->users_file, PATH_BYTES, "%s/users.json", (const char *)*state);
+    scratch_write(settings->users_file, users, sizeof users - 1);
+    snprintf(settings->tls.user, NAME_BYTES, "root");
+    snprintf(settings->snapshot_to, PATH_BYTES, "file:/snapshots");
+    settings->snapshot_every_ms = settings->snapshot_changes_ms = 1000;
+    settings->defrag_at = (struct day_span){0, DAY_MINUTES};
+    settings->enables_auth = true;
+    fake.view.endpoints[0].no_space = (struct alarm_members){.count = 1, .members = {{1}}};
+    fake.job.state = JOB_FAILED;
+    fake.job.error = "a failure, which causes an event";
+    fake.world.maintenance.auth_is_enabled = slow_auth_check;
+    fake.world.maintenance.raw_request = slow_request;
+    fake.world.etcd.read_flags = slow_flags;
+    fake.world.network.read_certificate = slow_certificate;
+    fake.world.kube.record_event = slow_event;
+    fake.members.read_reports = slow_reports;
+    slow_calls = 0;
+    run_iterations();
+    assert_true(slow_calls > 2 * ITERATIONS);
+    assert_int_equal(unready, 0);
+}
+
+static void call_until_refused(void *memory, const struct iteration *iteration)
+{
+    (void)memory;
+    for (struct deadline by; !deadline_is_over(by = usher_deadline(iteration->usher, 60 * 1000));)
+        use_up(by);
+}
+
+static void run_greedy_task(void)
+{
+    iterations = ITERATIONS; /* so that each published status is checked */
+    optional_task_run(&sidecar, &(struct sidecar_task){.run_iteration = call_until_refused}, NULL);
+}
+
+static void an_optional_task_has_one_deadline_for_all_its_calls(void **state)
+{
+    int64_t began_ms;
+
+    (void)state;
+    get_ready();
+    began_ms = monotonic_ms();
+    run_greedy_task();
+    assert_int_equal(monotonic_ms() - began_ms, OPTIONAL_TASK_MS);
+    assert_int_equal(unready, 0);
+    assert_int_equal(deadline_left_ms(usher_deadline(&sidecar.usher, 60 * 1000)), 60 * 1000); /* for the core */
+}
+
+static void only_a_read_by_our_member_keeps_it_ready(void **state)
+{
+    (void)state;
+    get_ready();
+    fake.view.endpoints[0].member.value = 2;
+    run_greedy_task();
+    assert_int_not_equal(probe_judge(&last.health, PROBE_READY, monotonic_ms()), 0);
+
+    fake.view.endpoints[0].member.value = 1;
+    fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
+    run_greedy_task();
+    assert_int_not_equal(probe_judge(&last.health, PROBE_READY, monotonic_ms()), 0);
+}
+
+static void call_once(void *memory, const struct iteration *iteration)
+{
+    (void)memory;
+    (void)usher_deadline(iteration->usher, OPTIONAL_CALL_MS);
+}
+
+static void a_quick_optional_task_costs_no_read(void **state)
+{
+    (void)state;
+    get_ready();
+    fake.polls = 0;
+    optional_task_run(&sidecar, &(struct sidecar_task){.run_iteration = call_once}, NULL);
+    assert_int_equal(fake.polls, 0);
+}
+
 /* A full poll takes several round trips, and a progress check only one. Our learner's progress is checked until its
  * promotion, using the result of the first poll. */
 static void a_learner_is_promoted_after_one_full_poll(void **state)
@@ -262,6 +399,10 @@ int main(void)
                                               TEST(the_local_member_list_shows_missing_voters),
                                               TEST(unresponsive_members_do_not_make_a_voter_unready),
                                               TEST(a_blocked_task_does_not_delay_the_latest_read),
+                                              TEST(slow_optional_tasks_do_not_make_a_voter_unready),
+                                              TEST(an_optional_task_has_one_deadline_for_all_its_calls),
+                                              TEST(only_a_read_by_our_member_keeps_it_ready),
+                                              TEST(a_quick_optional_task_costs_no_read),
                                               TEST(a_learner_is_promoted_after_one_full_poll),
                                               TEST(a_restart_is_quick_if_nothing_depends_on_etcds_exit)};
     return cmocka_run_group_tests_name("sidecar_loop_timing", tests, NULL, NULL);

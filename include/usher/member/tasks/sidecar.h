@@ -55,8 +55,11 @@ struct sidecar {
     bool (*take_prompt)(void *self);
     void *take_poke_self; /* argument of both callbacks */
 
+    int64_t published_read_at_ms; /* the linearizable read that /readyz last got */
+    int64_t poll_ms;              /* how long the poll of this iteration took */
+
     struct poll_state poll;
-    void *memory[SIDECAR_TASKS_MAX]; /* per-task state, indexed like the table in loop.c */
+    void *memory[SIDECAR_TASKS_MAX]; /* per-task state, indexed like sidecar/task_table.c */
     bool polls_all[SIDECAR_TASKS_MAX];
     bool tasks_are_stale; /* the cluster ID has changed, and `memory` is not reset yet */
     size_t task_index;    /* index of the running task */
@@ -78,5 +81,8 @@ void sidecar_set_cluster(struct sidecar *sidecar, struct cluster_id cluster);
 
 /* Polls the local etcd, and the other members if needed, and updates the iteration and the cluster view (poll.c). */
 void sidecar_poll(struct sidecar *sidecar);
+/* Makes a linearizable read through the local etcd, and changes only iteration.quorum_read_at_ms. False if it failed.
+ */
+bool sidecar_renew_quorum_read(struct sidecar *sidecar);
 /* Reads our member's identity from the volume, without any network request. */
 void sidecar_read_identity(struct sidecar *sidecar);

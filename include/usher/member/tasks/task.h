@@ -1,5 +1,5 @@
-/* A task is one job that the sidecar does in each iteration of its loop. Each task has its own file in agent/sidecar/,
- * and an entry in the table in loop.c.
+/* A task is one thing that the sidecar does in each iteration of its loop. It is in the directory of its feature, and
+ * has a row in agent/sidecar/task_table.c.
  *
  * A task keeps its state in a struct that is private to its file, and gets its input from `struct iteration`. It calls
  * etcd and the Kubernetes API through `iteration->usher->world` (io/world.h; usher_address_of() returns a member's
@@ -16,7 +16,7 @@ struct sidecar_task {
     void (*run_iteration)(void *memory, const struct iteration *iteration);
     void (*report)(const void *memory, struct report *out); /* fills the task's fields of the report; may be NULL */
     /* The size of the task's state. The state is zeroed when the sidecar starts, and whenever `iteration->cluster`
-     * changes, unless loop.c lists the task in `pod_tasks`. */
+     * changes, unless its row has TASK_OUTLIVES_CLUSTER. */
     size_t memory_bytes;
 };
 

@@ -1,0 +1,14 @@
+/* Runs a task that is not part of the membership core, so that it can neither fail /readyz nor hold up the core.
+ *
+ * The task gets one deadline for all its calls, and each call a shorter one. /readyz needs a linearizable read from the
+ * last 2.5 s. If a call could outlast that read, the loop first makes and publishes a new one. So a task with several
+ * slow calls, as between regions, still finishes. Work that needs more time must be a job (io/job_api.h).
+ *
+ * This works because such a task takes every deadline from usher_deadline(), which the lint checks. */
+#pragma once
+
+#include "usher/member/tasks/sidecar.h"
+
+enum { OPTIONAL_TASK_MS = 5000, OPTIONAL_CALL_MS = 1500 };
+
+void optional_task_run(struct sidecar *sidecar, const struct sidecar_task *task, void *memory);
