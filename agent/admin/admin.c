@@ -5,6 +5,7 @@
 
 #include "usher/admin/entry_points.h"
 #include "usher/cluster/record_owner.h"
+#include "usher/destructive/destructive.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/messages/message.h"
@@ -113,7 +114,7 @@ bool admin_remove_member(struct admin_command *admin, struct member_id id)
     }
     if (address == NULL)
         return false;
-    world->etcd.remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->destructive->remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
     /* Not found: an earlier call succeeded, but its response was lost. */
     return answer.refusal == REFUSAL_MEMBER_NOT_FOUND || admin_step_succeeded(admin, &answer);
 }

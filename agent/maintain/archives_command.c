@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "usher/cli/command.h"
+#include "usher/destructive/destructive.h"
 #include "usher/maintain/entry_points.h"
 #include "usher/server/control.h"
 #include "usher/util/json_fields.h"

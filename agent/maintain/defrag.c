@@ -5,6 +5,7 @@
 
 #include "maintain/rules/defrag_decision.h"
 #include "usher/admin/maintenance_lock.h"
+#include "usher/destructive/destructive.h"
 #include "usher/maintain/entry_points.h"
 #include "usher/member/survey.h"
 #include "usher/util/json_fields.h"
@@ -110,8 +111,8 @@ static bool compact(struct admin_command *admin)
         }
         if (endpoint->state != ENDPOINT_SERVING || !cluster_id_equals(endpoint->cluster, view->cluster))
             continue;
-        admin->world->maintenance.compact(admin->world->self, endpoint->address, revision,
-                                          deadline_for(admin, endpoint), &answer);
+        admin->world->destructive->compact(admin->world->self, endpoint->address, revision,
+                                           deadline_for(admin, endpoint), &answer);
         if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_NO_REVISION)
             answer.outcome = CALL_OK;
         if (!admin_step_succeeded(admin, &answer))

@@ -35,7 +35,7 @@ void usher_prepare_call(const struct usher *usher, int64_t limit_ms) { (void)ush
 
 void usher_event(const struct usher *usher, bool is_warning, const char *reason, const struct message *message)
 {
-    usher_prepare_call(usher, EVENT_MS);
+    usher_prepare_call(usher, EVENT_CALL_MS);
     usher->world->kube.record_event(usher->world->self, is_warning, reason, message);
 }
 

@@ -4,14 +4,13 @@
 
 #include "publish.h"
 #include "usher/cli/command.h"
+#include "usher/member/join/apply.h"
 #include "usher/member/join/plan.h"
 #include "usher/member/tasks/sidecar.h"
 #include "usher/server/serve.h"
 #include "usher/sidecar/entry_points.h"
 #include "usher/util/footprint.h"
 #include "usher/version.h"
-#include "usher/volume/data_dir.h"
-#include "usher/volume/wal_header.h"
 #include "usher/world/real_world.h"
 
 enum { LEAVE_SLACK_MS = 3000, HOUR_MS = 3600 * 1000, TRIM_EVERY_MS = 60 * 1000 };
@@ -110,8 +109,7 @@ static bool start(struct parts *parts, struct usher_error *err)
         return false;
     if (!cluster_poll_start(settings, parts->board, &parts->poller, err))
         return false;
-    if (settings->with_init && wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
-        !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err)))
+    if (settings->with_init && !apply_discard_earlier_run(settings, err))
         return false;
     if (!sidecar_init(&parts->sidecar, settings, &parts->real.world, real_world_store(&parts->real), &leave_callbacks,
                       err))

@@ -8,31 +8,17 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "data_paths.h"
 #include "usher/util/utc_time.h"
-#include "usher/volume/wal_header.h"
+#include "usher/volume/data_paths.h"
 
 enum { STAT_BLOCK_BYTES = 512 };
 
-/* The paths of an archive's halves. */
-struct halves {
-    char data[PATH_TEXT_BYTES];
-    char wal[PATH_TEXT_BYTES]; /* "" without a separate WAL directory */
-};
-
-static void find_halves(const char *data_dir, const char *wal_dir, const char *name, struct halves *out)
+void archive_find_halves(const char *data_dir, const char *wal_dir, const char *name, struct archive_halves *out)
 {
     snprintf(out->data, sizeof out->data, "%s/%s", data_dir, name);
     out->wal[0] = '\0';
     if (data_dir_has_separate_wal(data_dir, wal_dir))
         data_dir_wal_archive_path(wal_dir, name, out->wal);
-}
-
-/* The WAL half goes first, because only the data half is listed. */
-static bool delete_halves(const struct halves *halves, struct usher_error *err)
-{
-    return (halves->wal[0] == '\0' || data_dir_remove_tree(halves->wal, err)) &&
-           data_dir_remove_tree(halves->data, err);
 }
 
 static void parse_name(const char *name, struct archive *out)
@@ -74,10 +60,10 @@ static bool add_disk_usage(char *path, uint64_t *bytes, struct usher_error *err)
 static bool read_archive(const char *data_dir, const char *wal_dir, const char *name, struct archive *out,
                          struct usher_error *err)
 {
-    struct halves halves = {0};
+    struct archive_halves halves = {0};
 
     parse_name(name, out);
-    find_halves(data_dir, wal_dir, name, &halves);
+    archive_find_halves(data_dir, wal_dir, name, &halves);
     return add_disk_usage(halves.data, &out->bytes, err) &&
            (halves.wal[0] == '\0' || add_disk_usage(halves.wal, &out->bytes, err));
 }
@@ -123,53 +109,4 @@ struct archive_usage archive_list_usage(const struct archive_list *list)
         }
     }
     return usage;
-}
-
-bool archive_delete(const char *data_dir, const char *wal_dir, const struct archive *archive, struct usher_error *err)
-{
-    struct halves halves = {0};
-
-    find_halves(data_dir, wal_dir, archive->name, &halves);
-    return delete_halves(&halves, err);
-}
-
-/* `wal_dir` "": look inside the archive. */
-static bool has_wal_in(const char *archive, const char *wal_dir)
-{
-    struct wal_facts wal;
-
-    wal_header_read(archive, wal_dir, &wal, NULL);
-    return wal.state == WAL_IDS || wal.state == WAL_TORN || wal.state == WAL_UNREADABLE;
-}
-
-/* An archive from before the WAL directory was separate has its WAL inside. */
-static bool has_wal(const struct halves *halves)
-{
-    char wal_dir[PATH_TEXT_BYTES + 8];
-
-    snprintf(wal_dir, sizeof wal_dir, "%s/wal", halves->wal);
-    return has_wal_in(halves->data, "") || (halves->wal[0] != '\0' && has_wal_in(halves->data, wal_dir));
-}
-
-bool data_dir_prune_archives(const char *data_dir, const char *wal_dir, unsigned keep, struct usher_error *err)
-{
-    struct dirent **entries = NULL;
-    int count = data_dir_scan_archives(data_dir, &entries);
-    unsigned kept = 0;
-    bool is_done = true;
-
-    if (count < 0)
-        return usher_error_errno(err, errno, "cannot list %s", data_dir);
-    for (int i = 0; i < count && is_done; i++) {
-        struct halves halves = {0};
-        if (archive_is_replaced(entries[i]->d_name))
-            continue;
-        find_halves(data_dir, wal_dir, entries[i]->d_name, &halves);
-        if (kept < keep && has_wal(&halves))
-            kept++;
-        else
-            is_done = delete_halves(&halves, err);
-    }
-    data_dir_free_entries(entries, count);
-    return is_done;
 }

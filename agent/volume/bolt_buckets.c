@@ -6,10 +6,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "data_paths.h"
 #include "usher/cluster/version.h"
 #include "usher/volume/bolt_format.h"
 #include "usher/volume/data_health.h"
+#include "usher/volume/data_paths.h"
 #include "usher/volume/protobuf.h"
 
 enum { FIRST_PAGES = 4 }; /* the size of a database that was never written to */

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "data_paths.h"
 #include "usher/volume/bolt_format.h"
+#include "usher/volume/data_paths.h"
 
 enum { PAGES_PER_DEADLINE_CHECK = 1024 };
 

@@ -11,11 +11,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "data_paths.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/util/text_file.h"
 #include "usher/volume/bolt_format.h"
 #include "usher/volume/data_health.h"
+#include "usher/volume/data_paths.h"
 #include "usher/volume/snapshot_checksum.h"
 
 #define STAGED_PREFIX ".usher-request-"

@@ -9,10 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "data_paths.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/text_file.h"
 #include "usher/volume/data_dir.h"
+#include "usher/volume/data_paths.h"
 
 enum { FILE_VERSION = 1, FILE_BYTES = 64 * 1024, FILE_MODE = 0640 };
 

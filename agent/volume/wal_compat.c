@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "data_paths.h"
+#include "usher/volume/data_paths.h"
 #include "wal_format.h"
 
 enum { PREFIX_BYTES = 256, STRING_BYTES = 64, RECORDS_PER_DEADLINE_CHECK = 1024, ENTRY_NORMAL = 0 };

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "data_paths.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/volume/data_dir.h"
+#include "usher/volume/data_paths.h"
 #include "wal_format.h"
 
 enum { HEADER_BYTES = 4096 };

@@ -1,10 +1,9 @@
 /* Implements struct etcd_api and struct maintenance_api. */
-#include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "calls.h"
 #include "usher/client/etcd/etcd_client.h"
-#include "usher/client/etcd/etcd_wire.h"
 #include "usher/client/etcd/maintenance.h"
 #include "usher/client/etcd/probes.h"
 #include "usher/util/bounded_text.h"
@@ -41,25 +40,6 @@ static void warn_of_unusable_files(struct real_world *real)
     real->warned_of_unusable_files = is_unusable;
 }
 
-static void add_member(struct real_world *real, const char *address, const struct url_list *peer_urls, const char *end,
-                       struct deadline deadline, struct etcd_answer *out, struct member_list *out_list)
-{
-    struct bounded_text body = {.max_bytes = MEMBER_URLS_MAX * URL_BYTES + 128};
-
-    etcd_wire_write_urls(&body, "{\"peerURLs\":", peer_urls, end);
-    etcd_client_add(&real->client, address, bounded_text_c(&body), deadline, out, out_list);
-    bounded_text_done(&body);
-}
-
-static void call_with_id(struct real_world *real, const char *address, const char *path, const char *key,
-                         struct member_id id, enum reply_kind kind, struct deadline deadline, struct etcd_answer *out)
-{
-    char body[96];
-
-    snprintf(body, sizeof body, "{\"%s\":\"%llu\"}", key, (unsigned long long)id.value);
-    etcd_client_call(&real->client, address, path, body, kind, deadline, out);
-}
-
 static bool poll_cluster(void *self, const struct poll_request *request, struct deadline deadline,
                          struct cluster_view *out_view, struct usher_error *err)
 {
@@ -71,47 +51,13 @@ static bool poll_cluster(void *self, const struct poll_request *request, struct 
     return is_done;
 }
 
-static void add_learner(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
-                        struct etcd_answer *out, struct member_list *out_list)
-{
-    add_member(self, address, peer_urls, ",\"isLearner\":true}", deadline, out, out_list);
-}
-
-static void add_voter(void *self, const char *address, const struct url_list *peer_urls, struct deadline deadline,
-                      struct etcd_answer *out, struct member_list *out_list)
-{
-    add_member(self, address, peer_urls, "}", deadline, out, out_list);
-}
-
-static void promote(void *self, const char *address, struct member_id id, struct deadline deadline,
-                    struct etcd_answer *out)
-{
-    call_with_id(self, address, "/v3/cluster/member/promote", "ID", id, REPLY_HEADER, deadline, out);
-}
-
-static void remove_member(void *self, const char *address, struct member_id id, struct deadline deadline,
-                          struct etcd_answer *out)
-{
-    call_with_id(self, address, "/v3/cluster/member/remove", "ID", id, REPLY_HEADER, deadline, out);
-}
-
-static void update_peer_urls(void *self, const char *address, struct member_id id, const struct url_list *peer_urls,
-                             struct deadline deadline, struct etcd_answer *out)
-{
-    struct bounded_text body = {.max_bytes = MEMBER_URLS_MAX * URL_BYTES + 128};
-    char prefix[96];
-
-    assert(peer_urls->count > 0); /* an empty list makes etcd panic, also on every restart */
-    snprintf(prefix, sizeof prefix, "{\"ID\":\"%llu\",\"peerURLs\":", (unsigned long long)id.value);
-    etcd_wire_write_urls(&body, prefix, peer_urls, "}");
-    etcd_client_call(self, address, "/v3/cluster/member/update", bounded_text_c(&body), REPLY_HEADER, deadline, out);
-    bounded_text_done(&body);
-}
-
 static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
                         struct etcd_answer *out)
 {
-    call_with_id(self, address, "/v3/maintenance/transfer-leadership", "targetID", to, REPLY_BARE, deadline, out);
+    char body[96];
+
+    snprintf(body, sizeof body, "{\"targetID\":\"%llu\"}", (unsigned long long)to.value);
+    etcd_client_call(self, address, "/v3/maintenance/transfer-leadership", body, REPLY_BARE, deadline, out);
 }
 
 static void propose_noop(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
@@ -129,11 +75,6 @@ const struct etcd_api etcd_calls = {
     .read_flags = etcd_read_flags,
     .hold_stream = etcd_client_hold_stream,
     .release_stream = etcd_client_release_stream,
-    .add_learner = add_learner,
-    .add_voter = add_voter,
-    .promote = promote,
-    .remove = remove_member,
-    .update_peer_urls = update_peer_urls,
     .move_leader = move_leader,
     .propose_noop = propose_noop,
 };
@@ -163,15 +104,37 @@ static void disarm_alarm(void *self, const char *address, struct alarm alarm, st
     etcd_client_call(self, address, "/v3/maintenance/alarm", body, REPLY_BARE, deadline, out);
 }
 
+static bool is_raw_write_allowed(const char *path)
+{
+    static const char *const prefixes[] = {"/v3/kv/range", "/v3/kv/txn", "/v3/kv/lease/", "/v3/lease/", "/v3/auth/"};
+
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
+        if (strncmp(path, prefixes[i], strlen(prefixes[i])) == 0)
+            return strstr(path, "..") == NULL;
+    return false;
+}
+
+/* Otherwise this would be a way around struct destructive_api. */
+static void raw_request(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
+                        struct plain_response *out)
+{
+    if (body == NULL || is_raw_write_allowed(path)) {
+        etcd_client_plain_call(self, address, path, body, deadline, out);
+        return;
+    }
+    out->status = 0;
+    bounded_text_init(&out->text, PROBLEM_BYTES);
+    bounded_text_printf(&out->text, "%.100s may not be sent as a raw request", path);
+}
+
 const struct maintenance_api maintenance_calls = {
     .snapshot = snapshot,
     .hash_keys = etcd_client_hash_keys,
-    .compact = etcd_client_compact,
     .refresh_free_pages = refresh_free_pages,
     .defragment = etcd_client_defragment,
     .disarm_alarm = disarm_alarm,
     .has_v2_keys = etcd_has_v2_keys,
-    .raw_request = etcd_client_plain_call,
+    .raw_request = raw_request,
     .auth_is_enabled = etcd_auth_is_enabled,
     .renew_token = etcd_auth_renew_token,
 };

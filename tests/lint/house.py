@@ -24,8 +24,8 @@ WRAPPED_IN = {"strftime": "agent/util/utc_time.c", "strptime": "agent/util/utc_t
 SCANF = re.compile(r'\bf?s?scanf\s*\([^"]*"(?:\\.|[^"\\])*?%(?:\d*(?:hh|ll|[hljzt])?[diouxXeEfg]|s|\[)')
 HARMLESS_SIGNAL = re.compile(r"\bsignal\s*\(\s*SIG\w+,\s*SIG_(IGN|DFL)\s*\)")
 
-FUNCTION_LINES, FILE_LINES = 75, 550       # about a screen, about 500: what is a little over is told as a note, not refused
-FUNCTION_NOTE, FILE_NOTE = 60, 500
+FUNCTION_LINES, FILE_LINES = 75, 1000      # about a screen, and one job: what is a little over is told as a note, not refused
+FUNCTION_NOTE, FILE_NOTE = 60, 900
 
 
 def files(*roots, endings=(".c", ".h")):

@@ -10,7 +10,7 @@ import re
 import sys
 
 # Each directory may include those before it. None of them includes a feature.
-SHARED = ["reasons", "net", "cluster", "launcher", "util", "settings", "record", "volume", "io", "destructive", "client", "world", "cli"]
+SHARED = ["reasons", "net", "cluster", "launcher", "util", "settings", "record", "volume", "io", "client", "destructive", "world", "cli"]
 # The core, and what is built directly on it. Again, each may include those before it.
 CORE = ["member", "status", "server", "admin"]
 # An optional feature may include the directories above, and the other features that are named here.
@@ -27,6 +27,13 @@ LAUNCHER_MAY_INCLUDE = {"net/url.h", "cluster/duration.h", "cluster/version.h", 
 # This code runs in the simulator, so it reaches etcd and Kubernetes only through `struct world`. Entry points create that.
 SIMULATED = ["member/*", "admin/*", "restore/*", "maintain/*", "migrate/*", "import/*", "*_task.c"]
 ENTRY_POINTS = "*_command.c"
+
+DESTRUCTIVE = "include/usher/destructive/destructive.h"
+AUDIT = "docs/audit.md"
+# The membership core, the admin commands that need such a call, and the file that fills `struct world`.
+MAY_DESTROY = ["destructive/*", "member/*.c", "admin/*.c", "maintain/defrag.c", "maintain/archives_command.c", "world/real_world.c"]
+# The same requests without that header. Only the code that carries them out may name them.
+BYPASSES = r'"/v3/cluster/member/(?!list)|"/v3/kv/compaction|\betcd_client_(add|compact)\b|\bdata_dir_remove_tree\b'
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 
@@ -130,6 +137,23 @@ def check_optional_tasks() -> list[str]:
     return problems
 
 
+def check_destructive() -> list[str]:
+    """Each destructive call has a row in the audit guide, and that row names exactly the files that make the call."""
+    header = re.sub(r"/\*.*?\*/", "", text_of(DESTRUCTIVE), flags=re.S)
+    calls = {name: rf"destructive->{name}\b" for name in re.findall(r"\(\*(\w+)\)", header)}
+    calls |= {name: rf"\b{name}\b" for name in re.findall(r"\bbool (\w+)\(", header)}
+    users = [path for path in sources() if DESTRUCTIVE in (target for _, target in includes(path))]
+    problems = [f"{path}: only the core and admin commands may include {DESTRUCTIVE}" for path in users if not matches(path, MAY_DESTROY)]
+    problems += [f"{path}: makes a destructive request without {DESTRUCTIVE}" for path in sources()
+                 if re.search(BYPASSES, text_of(path)) and not matches(path, ["destructive/*", "client/etcd/*", "volume/*"])]
+    for name, use in calls.items():
+        callers = {path for path in users if directory_of(path) != "destructive" and re.search(use, text_of(path))}
+        rows = [line.split("|") for line in text_of(AUDIT).splitlines() if line.startswith("| `") and f"`{name}`" in line.split("|")[1]]
+        listed = {path for row in rows for path in re.findall(r"`(agent/\S+\.c)`", row[2])}
+        problems += [f"{AUDIT}: the rows of `{name}` must name exactly these callers: {', '.join(sorted(callers))}"] if listed != callers else []
+    return problems
+
+
 def pure_files() -> list[str]:
     return [path for path in sources() if matches(path, PURE)]
 
@@ -143,7 +167,8 @@ def main() -> int:
     if sys.argv[1] == "pure-files":
         print("\n".join(pure_files()))
         return 0
-    problems = {"layers": check_layers, "purity": check_purity, "optional-tasks": check_optional_tasks}[sys.argv[1]]()
+    rules = {"layers": check_layers, "purity": check_purity, "optional-tasks": check_optional_tasks, "destructive": check_destructive}
+    problems = rules[sys.argv[1]]()
     print("\n".join(problems))
     return 1 if problems else 0
 

@@ -278,10 +278,20 @@ static void read_etcd_flags(void *self, struct deadline deadline, struct etcd_fl
 
 /* NOLINTEND(misc-unused-parameters,readability-non-const-parameter) */
 
+const struct destructive_api stub_destructive_calls = {
+    .add_learner = add_member,
+    .add_voter = add_member,
+    .promote = change_member,
+    .remove = change_member,
+    .update_peer_urls = update_peer_urls,
+    .compact = compact,
+};
+
 struct world stub_world(void *self)
 {
     return (struct world){
         .self = self,
+        .destructive = &stub_destructive_calls,
         .etcd =
             {
                 .poll = poll,
@@ -293,11 +303,6 @@ struct world stub_world(void *self)
                 .check_trial = check_trial,
                 .hold_stream = hold_stream,
                 .release_stream = release_stream,
-                .add_learner = add_member,
-                .add_voter = add_member,
-                .promote = change_member,
-                .remove = change_member,
-                .update_peer_urls = update_peer_urls,
                 .move_leader = change_member,
                 .propose_noop = send_request,
             },
@@ -305,7 +310,6 @@ struct world stub_world(void *self)
             {
                 .snapshot = snapshot,
                 .hash_keys = hash_keys,
-                .compact = compact,
                 .refresh_free_pages = send_request,
                 .defragment = send_request,
                 .disarm_alarm = disarm_alarm,

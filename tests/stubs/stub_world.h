@@ -1,12 +1,14 @@
 /* Default I/O functions for the simulator and the unit tests, which replace those that they need. */
 #pragma once
 
+#include "usher/destructive/destructive.h"
 #include "usher/member/survey.h"
 
 /* Returns a world without Kubernetes, in which every read and write has an unknown result. There are two exceptions,
  * because an unknown result would block a bootstrap: other agents are absent, and no volume is older than ours. The
  * caller must set `clock`. */
 struct world stub_world(void *self);
+extern const struct destructive_api stub_destructive_calls; /* its `destructive`. To change a call, use a copy */
 
 /* A test or the simulator answers each kind of question of etcd_api.ask separately, by address or by member. */
 struct stub_members {

@@ -354,15 +354,17 @@ void fake_world_init(struct fake_world *fake, const char *folder, size_t voters)
 
     memset(fake, 0, sizeof *fake);
     fake->world = stub_world(fake);
+    fake->destructive = stub_destructive_calls;
+    fake->world.destructive = &fake->destructive;
     fake->world.etcd.poll = look;
     fake->members.read_statuses = statuses;
     fake->world.etcd.read_local_members = own_list;
     fake->members.read_peer_metrics = gauges;
     fake->world.etcd.ask = ask;
-    fake->world.etcd.add_learner = add_learner;
-    fake->world.etcd.promote = promote;
-    fake->world.etcd.remove = remove_member;
-    fake->world.etcd.update_peer_urls = update_peer_urls;
+    fake->destructive.add_learner = add_learner;
+    fake->destructive.promote = promote;
+    fake->destructive.remove = remove_member;
+    fake->destructive.update_peer_urls = update_peer_urls;
     fake->world.etcd.move_leader = move_leader;
     fake->world.etcd.propose_noop = propose_noop;
     fake->world.network.probe = reach;

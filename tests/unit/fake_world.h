@@ -23,8 +23,9 @@ struct fake_job {
 
 struct fake_world {
     struct world world;
-    struct stub_members members; /* behind world.etcd.ask */
-    struct settings settings;    /* the data and plan directories are in the scratch directory */
+    struct destructive_api destructive; /* behind world.destructive */
+    struct stub_members members;        /* behind world.etcd.ask */
+    struct settings settings;           /* the data and plan directories are in the scratch directory */
     struct record_store store;
     int64_t jumped_ms;
     struct fake_job job;

@@ -7,10 +7,13 @@
 #include <string.h>
 
 #include "usher/cluster/retry_schedule.h"
+#include "usher/destructive/destructive.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/join/plan.h"
 #include "usher/member/messages/wait_details.h"
 #include "usher/member/restore/restore.h"
 #include "usher/util/log.h"
+#include "usher/volume/wal_header.h"
 
 /* etcd needs each voter connected for 5 s. After that, identify the unavailable one, and repeat periodically. */
 enum { UNAVAILABLE_AFTER_MS = 8000, UNAVAILABLE_EVERY_MS = 10000 };
@@ -110,9 +113,9 @@ static enum apply_result add_local_member(struct usher *usher, bool as_voter, st
     if (!state_file_can_write(usher->settings->data_dir, err)) /* the join record must be writable */
         return APPLY_FAILED;
     if (as_voter)
-        world->etcd.add_voter(world->self, address, urls, deadline_in_ms(WRITE_CALL_MS), &answer, list);
+        world->destructive->add_voter(world->self, address, urls, deadline_in_ms(WRITE_CALL_MS), &answer, list);
     else
-        world->etcd.add_learner(world->self, address, urls, deadline_in_ms(WRITE_CALL_MS), &answer, list);
+        world->destructive->add_learner(world->self, address, urls, deadline_in_ms(WRITE_CALL_MS), &answer, list);
     result = classify_response(usher, &answer, "member add failed", out_again_in_ms, err);
     usher->applied.learners_refused = 0;
     usher->applied.is_unhealthy = result == APPLY_REFUSED && answer.refusal == REFUSAL_UNHEALTHY_CLUSTER;
@@ -179,7 +182,7 @@ static enum apply_result apply_remove(struct usher *usher, struct member_id targ
         if (!apply_state(usher, err))
             return APPLY_FAILED;
     }
-    world->etcd.remove(world->self, address, target, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->destructive->remove(world->self, address, target, deadline_in_ms(WRITE_CALL_MS), &answer);
     if (answer.outcome != CALL_NOT_SENT)
         usher->applied.our_removal_at_ms = world_now_ms(world);
     if (answer.outcome == CALL_REFUSED && answer.refusal == REFUSAL_MEMBER_NOT_FOUND)
@@ -379,6 +382,12 @@ bool apply_undo_add(struct usher *usher, struct deadline deadline, struct usher_
     address = usher_some_voter(usher, usher->applied.added);
     if (address == NULL)
         return usher_error_set(err, "no voter is reachable");
-    world->etcd.remove(world->self, address, usher->applied.added, deadline, &answer);
+    world->destructive->remove(world->self, address, usher->applied.added, deadline, &answer);
     return answer.outcome == CALL_OK || usher_error_set(err, "%s", answer.message);
+}
+
+bool apply_discard_earlier_run(const struct settings *settings, struct usher_error *err)
+{
+    return wal_etcd_holds_lock(settings->data_dir) == TRI_YES ||
+           (plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err));
 }

@@ -5,6 +5,7 @@
 
 #include "launcher_link.h"
 #include "usher/cluster/record_restore.h"
+#include "usher/destructive/destructive.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"

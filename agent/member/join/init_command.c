@@ -5,9 +5,8 @@
 #include "join_loop.h"
 #include "usher/cli/command.h"
 #include "usher/member/entry_points.h"
+#include "usher/member/join/apply.h"
 #include "usher/member/join/plan.h"
-#include "usher/volume/data_dir.h"
-#include "usher/volume/wal_header.h"
 #include "usher/world/real_world.h"
 
 struct init_parts {
@@ -24,9 +23,7 @@ static enum usher_exit join(struct init_parts *parts, const struct settings *set
     if (!plan_check_etcd_config(settings, environ, err) || !plan_dir_prepare(settings, err) ||
         !real_world_init(&parts->real, settings, wake, err))
         return err->exit;
-    /* The plan of an earlier run is outdated. It is kept only if an etcd is still running with it. */
-    if (wal_etcd_holds_lock(settings->data_dir) != TRI_YES &&
-        !(plan_discard(settings, err) && data_dir_discard_restore(settings->data_dir, settings->wal_dir, err))) {
+    if (!apply_discard_earlier_run(settings, err)) {
         real_world_done(&parts->real);
         return USHER_EXIT_FAILED;
     }

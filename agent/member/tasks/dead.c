@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "member/tasks/rules/dead_member.h"
+#include "usher/destructive/destructive.h"
 #include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
@@ -102,7 +103,8 @@ static void remove_dead(struct dead_removal *removal, const struct dead_kind *ki
     char hex[ID_TEXT_BYTES];
 
     id_to_hex(target.value, hex);
-    world->etcd.remove(world->self, usher->settings->local_endpoint, target, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->destructive->remove(world->self, usher->settings->local_endpoint, target, deadline_in_ms(WRITE_CALL_MS),
+                               &answer);
     if (answer.outcome != CALL_OK) {
         log_line(LOG_LEVEL_INFO, reason_name(kind->remove), "removing member %s failed: %s", hex, answer.message);
         if (answer.outcome == CALL_UNKNOWN) {

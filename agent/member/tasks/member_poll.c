@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "usher/destructive/destructive.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/util/bounded_text.h"
@@ -235,10 +236,10 @@ void progress_promote(const struct iteration *iteration, const struct leader_wat
 
     *out = (struct etcd_answer){.outcome = CALL_NOT_SENT};
     if (address != NULL)
-        world->etcd.promote(world->self, address, learner, deadline_in_ms(WRITE_CALL_MS), out);
+        world->destructive->promote(world->self, address, learner, deadline_in_ms(WRITE_CALL_MS), out);
     address = usher_some_voter(usher, learner);
     if (out->outcome == CALL_NOT_SENT && address != NULL)
-        world->etcd.promote(world->self, address, learner, deadline_in_ms(WRITE_CALL_MS), out);
+        world->destructive->promote(world->self, address, learner, deadline_in_ms(WRITE_CALL_MS), out);
 }
 
 /* --- reachability --- */

@@ -7,6 +7,7 @@
 #include "member/join/join_loop.h"
 #include "usher/cluster/fnv1a.h"
 #include "usher/cluster/record_restore.h"
+#include "usher/destructive/destructive.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"

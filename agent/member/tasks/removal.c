@@ -4,6 +4,7 @@
 #include "leave.h"
 #include "member/join/launcher_link.h"
 #include "member/tasks/rules/removal_steps.h"
+#include "usher/destructive/destructive.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/grace.h"
@@ -18,7 +19,8 @@ void leaving_call_remove(struct leaving *leaving, const struct iteration *iterat
     int64_t timeout_ms =
         removal_timeout_ms(observe_election_timeout_ms(iteration->usher), leaving->removal.unanswered, WRITE_CALL_MS);
 
-    world->etcd.remove(world->self, address, id, grace_call_deadline(iteration, CALL_LEAST_MS, timeout_ms), out);
+    world->destructive->remove(world->self, address, id, grace_call_deadline(iteration, CALL_LEAST_MS, timeout_ms),
+                               out);
     if (out->outcome == CALL_UNKNOWN)
         leaving->removal.unanswered++;
 }

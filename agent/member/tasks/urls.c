@@ -3,6 +3,7 @@
 
 #include "member/tasks/rules/url_decision.h"
 #include "usher/cluster/etcd_timing.h"
+#include "usher/destructive/destructive.h"
 #include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
@@ -66,7 +67,8 @@ static void update(const struct iteration *iteration, const char *through, const
         if (!url_respell(usher->settings->join.peer_urls.url[i], urls.url[i]))
             log_warn("peer URL %s is registered for another member; correct that member with `etcdctl member update`",
                      urls.url[i]);
-    world->etcd.update_peer_urls(world->self, through, iteration->id, &urls, deadline_in_ms(WRITE_CALL_MS), &answer);
+    world->destructive->update_peer_urls(world->self, through, iteration->id, &urls, deadline_in_ms(WRITE_CALL_MS),
+                                         &answer);
     if (answer.outcome != CALL_OK) {
         log_warn("cannot update the peer URLs of this member: %s; retrying", answer.message);
         return;

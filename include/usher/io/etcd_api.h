@@ -1,4 +1,4 @@
-/* Reads of the cluster state, and membership changes. */
+/* Reads of the cluster state, and writes that lose nothing. Membership changes are in destructive/destructive.h. */
 #pragma once
 
 #include "usher/cluster/alarms.h"
@@ -115,18 +115,6 @@ struct etcd_api {
     USHER_MUST_CHECK bool (*hold_stream)(void *self, const char *address, struct deadline deadline);
     void (*release_stream)(void *self);
     /* Each write goes to one address, without checking which etcd is there; `out` identifies its cluster. */
-
-    /* `out_list` receives the resulting member list, including the new member; count 0 = etcd returned none. */
-    void (*add_learner)(void *self, const char *address, const struct url_list *peer_urls, struct deadline,
-                        struct etcd_answer *out, struct member_list *out_list);
-    /* For etcd versions without learners. */
-    void (*add_voter)(void *self, const char *address, const struct url_list *peer_urls, struct deadline,
-                      struct etcd_answer *out, struct member_list *out_list);
-    void (*promote)(void *self, const char *address, struct member_id id, struct deadline, struct etcd_answer *out);
-    void (*remove)(void *self, const char *address, struct member_id id, struct deadline, struct etcd_answer *out);
-    /* Never call this with an empty list (asserted), or for a learner. */
-    void (*update_peer_urls)(void *self, const char *address, struct member_id id, const struct url_list *,
-                             struct deadline, struct etcd_answer *out);
     void (*move_leader)(void *self, const char *address, struct member_id to, struct deadline, struct etcd_answer *out);
     /* Proposes a no-op raft entry (an alarm list request to a voter), to unblock whatever waits for the next entry. */
     void (*propose_noop)(void *self, const char *address, struct deadline deadline, struct etcd_answer *out);

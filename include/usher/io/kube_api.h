@@ -6,7 +6,7 @@
 #include "usher/util/deadline.h"
 #include "usher/util/error.h"
 
-enum { EVENT_MS = 1000 };
+enum { EVENT_CALL_MS = 1000 };
 
 struct kube_api {
     /* `name` NULL = our own pod. Each read takes at most 3 s. A failure gives API_UNKNOWN, and sets err if given. */
@@ -18,7 +18,7 @@ struct kube_api {
      * provide that now. Only the bootstrap member calls this. */
     bool (*find_older_volumes)(void *self, const struct stateful_set_facts *set, struct deadline deadline,
                                struct older_volumes *out);
-    /* Records an event on our pod; best effort, EVENT_MS at most. */
+    /* Records an event on our pod; best effort, EVENT_CALL_MS at most. */
     void (*record_event)(void *self, bool is_warning, const char *reason, const struct message *message);
     /* Sets whether a signal or a wakeup interrupts API calls, including those of the set record's store. An interrupted
      * call ends as if at its deadline, so the outcome of a write is unknown. Initially off. */

@@ -26,16 +26,12 @@ struct maintenance_api {
     /* Hashes all keys at `revision`. The member applies no writes meanwhile, so never ask a quorum at once. */
     void (*hash_keys)(void *self, const char *address, uint64_t revision, struct deadline deadline,
                       struct key_hash *out);
-    /* Compacts the key history before `revision`. Returns once this member has freed the pages inside its database
-     * file, even if it refuses with NO_REVISION (already compacted).
-     *
-     * compact and defragment are for admin commands only. Both take minutes on a large database, and return early on a
-     * signal. etcd then continues the operation, as it does after any outcome other than OK or REFUSED. */
-    void (*compact)(void *self, const char *address, uint64_t revision, struct deadline, struct etcd_answer *out);
     /* Makes all members update their count of free pages shortly afterwards. They do that on a write, so this grants a
      * lease without keys that expires by itself. */
     void (*refresh_free_pages)(void *self, const char *address, struct deadline, struct etcd_answer *out);
-    /* Defragments the member's database. The member serves no requests meanwhile. */
+    /* Defragments the member's database, for admin commands only. The member serves no requests meanwhile. That takes
+     * minutes on a large database, and the call returns early on a signal. etcd then continues, as it does after any
+     * outcome other than OK or REFUSED. */
     void (*defragment)(void *self, const char *address, struct deadline, struct etcd_answer *out);
     /* Clears one alarm; etcd refuses writes until all are cleared. */
     void (*disarm_alarm)(void *self, const char *address, struct alarm alarm, struct deadline, struct etcd_answer *out);
@@ -43,7 +39,8 @@ struct maintenance_api {
      * disabled (the default), even if v2 data remains. */
     enum tri (*has_v2_keys)(void *self, const char *const *addresses, size_t count, struct deadline deadline);
     /* Sends one request to one member in etcd's own JSON, including a login within `deadline`. A NULL `body` is a
-     * GET on the v2 API, which may return the whole store. It may be sent twice, so writes must be idempotent. */
+     * GET on the v2 API, which may return the whole store. It may be sent twice, so writes must be idempotent.
+     * It cannot change the membership or compact: only requests about keys, leases and users are sent. */
     void (*raw_request)(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
                         struct plain_response *out);
     /* Is etcd's authentication enabled? Sends no credentials. */

@@ -15,10 +15,13 @@
 #include "usher/volume/data_dir.h"
 #include "usher/volume/state_file.h"
 
+struct destructive_api;
+
 struct world {
     void *self;          /* the first argument of every function */
     bool has_kubernetes; /* false outside Kubernetes, and in a pod without a service account token */
     struct etcd_api etcd;
+    const struct destructive_api *destructive; /* opaque without usher/destructive/destructive.h */
     struct maintenance_api maintenance;
     struct network_api network;
     struct agents_api agents;

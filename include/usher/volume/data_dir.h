@@ -1,5 +1,4 @@
-/* Inspects the data directory, archives its data on the same volume, and lists and deletes archives. Member data that
- * has a WAL is never deleted in place without a permit. */
+/* Inspects the data directory, and lists its archives. usher/destructive/destructive.h has all that changes them. */
 #pragma once
 
 #include <limits.h>
@@ -25,28 +24,8 @@ int64_t data_dir_snap_bytes(const char *data_dir);
 /* Returns TRI_UNKNOWN, with errno set, if the directory cannot be listed. */
 enum tri data_dir_has_archive(const char *data_dir);
 
-/* Moves member/ to <prefix><UTC time>-<why>-<member hex>, with one rename inside the volume, and fsyncs the directory.
- * Holds the flock on member/snap/db meanwhile, and fails if etcd holds it. A separate WAL directory is moved first,
- * into a sibling directory with the archive's name. Completes an archive that a power failure interrupted. */
-USHER_MUST_CHECK bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why, struct member_id id,
-                                       char *out_archive_path, size_t path_bytes, struct usher_error *err);
-/* Deletes what an aborted first start of this member left behind (J6). Checks again that there is no WAL, and fails if
- * there is one, unless `even_with_wal` is set (permit drop=). */
-USHER_MUST_CHECK bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even_with_wal,
-                                             struct usher_error *err);
-/* Keeps the newest `keep` archives that contain a WAL, and deletes the rest. An archive's half beside a separate WAL
- * directory is kept or deleted with it. Archives without a WAL are deleted, and do not count. Archives of data that a
- * restore replaced are neither deleted nor counted. */
-USHER_MUST_CHECK bool data_dir_prune_archives(const char *data_dir, const char *wal_dir, unsigned keep,
-                                              struct usher_error *err);
-
 /* The suffix of a fetched snapshot until it is ready for the launcher. */
 #define RESTORE_UNFINISHED ".new"
-
-/* Deletes the temporary files of a bootstrap from a snapshot (launcher/trial_protocol.h). Must not be called while the
- * launcher is restoring (wal_etcd_holds_lock). If a power failure left the restored WAL in a separate WAL directory
- * without member/, that WAL is deleted too, so the volume is empty again. */
-USHER_MUST_CHECK bool data_dir_discard_restore(const char *data_dir, const char *wal_dir, struct usher_error *err);
 
 /* A directory usher-archive-TIME-WHY-MEMBER in the data directory. A separate WAL directory (`wal_dir`; else "" or
  * NULL) has a second half of the same name next to it; both count as one archive. */
@@ -70,7 +49,3 @@ USHER_MUST_CHECK bool archive_list_read(const char *data_dir, const char *wal_di
                                         struct usher_error *err);
 void archive_list_done(struct archive_list *list);
 struct archive_usage archive_list_usage(const struct archive_list *list);
-
-/* Deletes both halves. After a failure the archive is still listed, so the call can be repeated. */
-USHER_MUST_CHECK bool archive_delete(const char *data_dir, const char *wal_dir, const struct archive *archive,
-                                     struct usher_error *err);

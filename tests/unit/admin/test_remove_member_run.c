@@ -116,7 +116,7 @@ static int set_up(void **state)
     if (scratch_make(state) != 0)
         return 1;
     fake_world_init(&fake, *state, 6);
-    fake.world.etcd.remove = remove_for_real;
+    fake.destructive.remove = remove_for_real;
     fake.world.etcd.move_leader = move_for_real;
     fake.world.clock.wait = wait_for;
     fake.members.read_reports = agents;

@@ -219,7 +219,7 @@ static enum usher_exit run(struct usher_error *err)
 {
     fake->world.etcd.poll = poll_cluster;
     fake->members.read_statuses = statuses;
-    fake->world.maintenance.compact = compact;
+    fake->destructive.compact = compact;
     fake->world.maintenance.refresh_free_pages = refresh_free_pages;
     fake->world.maintenance.defragment = defragment;
     fake->world.etcd.move_leader = move_leader;

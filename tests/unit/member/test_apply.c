@@ -98,7 +98,7 @@ static void the_list_in_a_voter_add_response_is_used(void **state)
     const struct join_decision decision = {.action = JOIN_ADD, .reason = REASON_ADD_VOTER, .cluster = {FAKE_CLUSTER}};
 
     (void)state;
-    fake.world.etcd.add_voter = fake.world.etcd.add_learner; /* the fake treats both alike */
+    fake.destructive.add_voter = fake.destructive.add_learner; /* the fake treats both alike */
     fake.tells_list = true;
     fake.view.list.members[fake.view.list.count++].id.value = ADDED;
     assert_int_equal(apply_join(&usher, &decision, &again_in_ms, &err), APPLY_DONE);

@@ -416,7 +416,7 @@ static void a_promotion_goes_to_the_leader_or_else_to_a_voter(void **state)
                 {false, true, 0, "", false}};
 
     (void)state;
-    fake.world.etcd.promote = promote;
+    fake.destructive.promote = promote;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct etcd_answer answer = {.outcome = CALL_OK};
         requests[0] = '\0';

@@ -15,6 +15,7 @@
 #include "member/join/join_loop.h"
 #include "scratch.h"
 #include "usher/client/kube/kube_record.h"
+#include "usher/destructive/destructive.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/record/record_json.h"
 #include "usher/volume/data_dir.h"

@@ -27,7 +27,7 @@ static void remove_member(void *self, const char *address, struct member_id id, 
 static void scale_down(const char *folder, size_t voters, int64_t start)
 {
     fake_world_init(&fake, folder, voters);
-    fake.world.etcd.remove = remove_member;
+    fake.destructive.remove = remove_member;
     fake.own_pod.is_deleted = true;
     fake.own_pod.deletion_grace_ms = 60000;
     fake.other_pod = (struct pod_facts){.answer = API_FOUND};

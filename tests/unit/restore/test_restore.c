@@ -16,6 +16,7 @@
 #include "fake_world.h"
 #include "member/join/join_loop.h"
 #include "scratch.h"
+#include "usher/destructive/destructive.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/member/join/plan.h"
 #include "usher/volume/data_dir.h"

@@ -243,7 +243,7 @@ static struct certificate_times slow_certificate(void *self, const char *url, co
 static void slow_event(void *self, bool is_warning, const char *reason, const struct message *message)
 {
     (void)self, (void)is_warning, (void)reason, (void)message;
-    use_up(deadline_in_ms(EVENT_MS));
+    use_up(deadline_in_ms(EVENT_CALL_MS));
 }
 
 /* etcd serves reads. Every feature is enabled, and each of its calls takes all the time that it is given. */

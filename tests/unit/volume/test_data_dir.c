@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "scratch.h"
+#include "usher/destructive/destructive.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/wal_header.h"
 

@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -131,11 +132,31 @@ static void without_a_token_there_is_no_kubernetes_api(void **state)
     unsetenv("KUBERNETES_SERVICE_HOST");
 }
 
+static void a_raw_request_cannot_change_the_membership_or_compact(void **state)
+{
+    static const char *const paths[] = {"/v3/cluster/member/remove", "/v3/kv/compaction", "/v2/members",
+                                        "/v3/auth/../cluster/member/remove", "/v3/kv/range"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        struct plain_response response = {0};
+        bool is_refused;
+
+        real.world.maintenance.raw_request(real.world.self, "http://127.0.0.1:1", paths[i], "{}", deadline_in_ms(0),
+                                           &response);
+        is_refused = strstr(bounded_text_c(&response.text), "may not be sent") != NULL;
+        assert_int_equal(is_refused, strcmp(paths[i], "/v3/kv/range") != 0);
+        assert_int_equal(response.status, 0);
+        bounded_text_done(&response.text);
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(without_a_socket_reachability_is_unknown, set_up, tear_down),
         cmocka_unit_test_setup_teardown(refused_and_unresponsive_are_distinguished, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_raw_request_cannot_change_the_membership_or_compact, set_up, tear_down),
         cmocka_unit_test(without_a_token_there_is_no_kubernetes_api),
     };
     return cmocka_run_group_tests_name("real_world", tests, NULL, NULL);

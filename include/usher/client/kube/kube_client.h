@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "usher/client/http/http_client.h"
+#include "usher/io/kube_api.h"
 #include "usher/settings/settings.h"
 
 enum { KUBE_CALL_MS = 3000, KUBE_REPLY_BYTES = 3 * 1024 * 1024 };
@@ -52,7 +53,7 @@ USHER_MUST_CHECK bool kube_get(struct kube_client *client, const char *group, co
 /* Exposed for tests. Returns true if this body of a 404 is a Status that names the object at `path`. */
 bool kube_status_is_not_found(const json_t *body, const char *path);
 
-enum { EVENT_CALL_MS = 1000, EVENTS_A_MINUTE = 20, EVENT_MESSAGE_BYTES = 1024 };
+enum { EVENTS_A_MINUTE = 20, EVENT_MESSAGE_BYTES = 1024 };
 
 struct kube_events {
     struct kube_client *client;      /* borrowed */

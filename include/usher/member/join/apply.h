@@ -81,3 +81,7 @@ USHER_MUST_CHECK bool apply_drop_permit(struct usher *usher, const struct permit
 /* Writes a plan that keeps etcd from starting. `state` must not be START. */
 USHER_MUST_CHECK bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, const char *message,
                                  struct usher_error *err);
+
+/* Before the first join decision of a process: deletes the plan of an earlier run, and the temporary files of its
+ * restore. Does nothing while an etcd or the launcher still holds the WAL's lock. */
+USHER_MUST_CHECK bool apply_discard_earlier_run(const struct settings *settings, struct usher_error *err);
