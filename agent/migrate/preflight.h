@@ -1,5 +1,5 @@
 /* `etcd-usher preflight`: reports what would fail in a migration, on both sites, and changes nothing. This module
- * collects the facts and prints the report; the tables in core/operate/preflight_*.c define findings and severities. */
+ * collects the facts and prints the report; the tables in rules/preflight_*.c define findings and severities. */
 #pragma once
 
 #include "usher/admin/admin.h"

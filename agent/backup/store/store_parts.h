@@ -1,4 +1,4 @@
-/* Internal declarations shared by the files in agent/store. */
+/* Internal declarations shared by the files of the store. */
 #pragma once
 
 #include "backup/format/encoder.h"

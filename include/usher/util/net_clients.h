@@ -1,4 +1,5 @@
-/* Reads the connections to the local etcd from the TCP tables of this pod's network namespace (see core/net/). */
+/* Reads the connections to the local etcd from the TCP tables of this pod's network namespace (see net/tcp_clients.h).
+ */
 #pragma once
 
 #include "usher/net/tcp_clients.h"

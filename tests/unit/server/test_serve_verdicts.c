@@ -1,5 +1,5 @@
-/* The parts of serve/ that need no socket: the listen address, probe verdicts, and which leave evaluation answers which
- * caller. */
+/* The parts of server/ that need no socket: the listen address, probe verdicts, and which leave evaluation answers
+ * which caller. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

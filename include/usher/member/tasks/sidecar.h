@@ -5,7 +5,8 @@
 
 #include "usher/member/tasks/task.h"
 
-/* Carries leave requests to the loop, and their results back. sidecar/sidecar_command.c implements it on top of serve/.
+/* Carries leave requests to the loop, and their results back. sidecar/sidecar_command.c implements it on top of
+ * server/.
  */
 struct leave_channel {
     void *self;
