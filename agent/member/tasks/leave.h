@@ -1,10 +1,8 @@
-/* The state of the leave task, shared by leave.c, proof.c, removal.c, restart.c and wait_text.c. */
+/* The state of the leave task, shared by leave.c, proof.c and wait_text.c. */
 #pragma once
 
 #include "member/tasks/rules/restart_decision.h"
 #include "usher/member/tasks/iteration.h"
-
-enum { OTHER_PODS_AGAIN_MS = 2000 };
 
 /* Another member's pod, as last reported by the Kubernetes API or by its own agent. */
 struct known_pod {
@@ -85,9 +83,9 @@ struct leaving {
     bool termination_is_published;          /* /status reports that our pod is terminating */
     struct connectivity_watch connectivity; /* of the dead member that is removed first */
     struct dead_pod dead;                   /* its pod */
-    struct restart_hold restart;            /* restart.c */
-    int64_t record_again_at_ms;             /* when the set record may be read again */
-    int64_t record_read_for_ms;             /* the leaving_since_ms of the request for which it was last read */
+    struct restart_hold restart;
+    int64_t record_again_at_ms; /* when the set record may be read again */
+    int64_t record_read_for_ms; /* the leaving_since_ms of the request for which it was last read */
 
     /* -- what was already reported -- */
     struct member_id acknowledged_removal; /* our member, once etcd has answered its removal with success */
@@ -103,25 +101,8 @@ void leaving_read_proof(struct leaving *leaving, const struct iteration *iterati
 /* proof.c: whether our pod was terminating when it was last read. */
 enum tri leaving_pod_is_deleted(const struct leaving *leaving, const struct iteration *iteration);
 
-/* removal.c: takes the next step towards the removal of our member, after LEAVE_REMOVE. */
-void leaving_remove(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *leave);
-
-/* removal.c: asks the voter at `address` to remove the member `id`. */
-void leaving_call_remove(struct leaving *leaving, const struct iteration *iteration, const char *address,
-                         struct member_id id, struct etcd_answer *out);
-
-/* restart.c: asks our etcd to transfer the leadership to `to`, and logs a failure. Returns true on success. */
-bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
-                             struct deadline deadline);
-
 /* proof.c: true if our pod lacks permissions: the API has denied access for longer than an API server's start takes. */
 bool leaving_is_forbidden(const struct leaving *leaving);
-
-/* restart.c: after a STAY, returns true if the answer must wait, because stopping etcd now would lose the quorum. */
-bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts);
-
-/* restart.c: true if a member is missing from the set record. Only its own agent can report on its pod. */
-bool other_pods_include_other_sites(const struct iteration *iteration, const struct member_list *list);
 
 /* Returns NULL if nothing is known about this member's pod. */
 static inline const struct known_pod *other_pods_find(const struct other_pods *others, struct member_id member)
@@ -140,7 +121,3 @@ void restart_describe(const struct iteration *iteration, const struct restart_ho
                       struct message *message);
 void leave_describe(const struct iteration *iteration, const struct leaving *leaving, const struct leave_facts *facts,
                     struct message *message);
-
-/* wait_text.c: reports a message to the caller and in the log, unless it repeats the last one. */
-void leaving_report_progress(struct leaving *leaving, const struct iteration *iteration, const struct message *message);
-void leaving_report_step(struct leaving *leaving, const struct iteration *iteration, const char *headline);

@@ -1,7 +1,6 @@
 /* Explains why a restart is held, or a leave waits. Nothing here affects a decision. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "leave.h"
 #include "usher/member/tasks/task.h"
@@ -300,22 +299,4 @@ void leave_describe(const struct iteration *iteration, const struct leaving *lea
         message_seen(message, "the set record does not list the members of all pods of this StatefulSet");
     else
         add_remedy(message, reason);
-}
-
-/* --- progress --- */
-void leaving_report_progress(struct leaving *leaving, const struct iteration *iteration, const struct message *message)
-{
-    if (strcmp(leaving->last_progress.text, message->text) == 0)
-        return;
-    leaving->last_progress = *message;
-    iteration_send_progress(iteration, message);
-    log_action(LOG_LEVEL_INFO, "leaving", leaving->last.reason, message);
-}
-
-void leaving_report_step(struct leaving *leaving, const struct iteration *iteration, const char *headline)
-{
-    struct message message;
-
-    message_set(&message, "%s", headline);
-    leaving_report_progress(leaving, iteration, &message);
 }
