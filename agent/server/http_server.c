@@ -1,14 +1,307 @@
+/* The HTTP server: its paths, connections and timeouts. Everything runs on the server thread. */
 #include "usher/server/http_server.h"
 
 #include <errno.h>
+#include <microhttpd.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "http_parts.h"
+#include "usher/server/serve.h"
+#include "usher/status/probe_verdict.h"
+#include "usher/status/status_formats.h"
 #include "usher/util/deadline.h"
+#include "usher/util/net_clients.h"
 
+struct connection_entry { /* one connection */
+    struct MHD_Connection *connection;
+    int fd; /* -1 = free */
+    int64_t since_ms;
+    bool is_shut_down;
+    /* -- /prestop -- */
+    bool is_suspended, has_ticket;
+    uint64_t ticket;
+};
+
+/* A cached response, valid until the status or the probe result changes. */
+struct cached_response {
+    struct MHD_Response *response;
+    uint64_t version;
+    uint32_t failed;
+};
+
+struct http_server {
+    struct serve_parts parts;
+    struct MHD_Daemon *daemon;
+    int epoll_fd;
+    struct MHD_Response *ok;
+    struct cached_response cached[PROBES][2]; /* [verbose] */
+    struct published_status status;           /* read for each document, never for a probe */
+    struct net_clients_cache connected;
+    struct http_counters counters;
+    unsigned waiting;
+    struct deadline sweep_at;
+    bool is_terminating;
+    struct connection_entry entries[HTTP_CONNECTIONS_MAX];
+};
+
+/* --- responses --- */
+enum { ANSWER_MAX_BYTES = 256 * 1024, SHORT_ANSWER_BYTES = 2 * LEAVE_TEXT_BYTES };
+
+enum content { CONTENT_TEXT, CONTENT_JSON, CONTENT_METRICS, CONTENT_HTML, CONTENTS };
+static const char *const content_types[CONTENTS] = {
+    "text/plain; charset=utf-8",
+    "application/json",
+    "text/plain; version=0.0.4; charset=utf-8",
+    "text/html; charset=utf-8",
+};
+
+static struct MHD_Response *response_of(const char *body, size_t length_bytes, enum content content)
+{
+    /* The library copies (MUST_COPY) and does not write through the pointer; its old interface only lacks the const. */
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(length_bytes, (void *)(uintptr_t)body, MHD_RESPMEM_MUST_COPY);
+    if (!response)
+        return NULL;
+    if (MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, content_types[content]) != MHD_YES ||
+        MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store") != MHD_YES) {
+        MHD_destroy_response(response);
+        return NULL;
+    }
+    return response;
+}
+
+/* Queues and releases the response. If it is NULL (out of memory), the connection is closed, which fails a probe. */
+static enum MHD_Result send_once(struct MHD_Connection *connection, unsigned status, struct MHD_Response *response)
+{
+    if (!response)
+        return MHD_NO;
+    enum MHD_Result result = MHD_queue_response(connection, status, response);
+    MHD_destroy_response(response);
+    return result;
+}
+
+/* Sends the text if it is complete, and closes the connection otherwise. Releases the text. */
+static enum MHD_Result send_text(struct MHD_Connection *connection, bool is_complete, struct bounded_text *text,
+                                 enum content content)
+{
+    struct MHD_Response *response = is_complete ? response_of(bounded_text_c(text), text->length_bytes, content) : NULL;
+
+    bounded_text_done(text);
+    return send_once(connection, MHD_HTTP_OK, response);
+}
+
+/* Sends a body of at most SHORT_ANSWER_BYTES. */
+USHER_PRINTF(4, 5)
+static enum MHD_Result send_printf(struct MHD_Connection *connection, unsigned status, enum content content,
+                                   const char *format, ...)
+{
+    char body[SHORT_ANSWER_BYTES];
+    va_list values;
+
+    va_start(values, format);
+    (void)vsnprintf(body, sizeof body, format, values);
+    va_end(values);
+    return send_once(connection, status, response_of(body, strlen(body), content));
+}
+
+/* -- responses -- */
+
+static bool has_argument(struct MHD_Connection *connection, const char *name)
+{
+    return MHD_lookup_connection_value_n(connection, MHD_GET_ARGUMENT_KIND, name, strlen(name), NULL, NULL) == MHD_YES;
+}
+
+static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Connection *connection, enum probe probe)
+{
+    struct health_facts health;
+    uint64_t version = status_board_read_health(server->parts.board, &health);
+    /* Read the clock after the status, so that none of its timestamps is in the future. */
+    uint32_t failed = probe_judge(&health, probe, monotonic_ms());
+    unsigned status = failed == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
+    bool verbose = has_argument(connection, "verbose");
+    if (failed == 0 && !verbose)
+        return MHD_queue_response(connection, status, server->ok);
+    struct cached_response *cached = &server->cached[probe][verbose];
+    if (!cached->response || cached->version != version || cached->failed != failed) {
+        struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
+        probe_text(&health, probe, failed, verbose, &text);
+        struct MHD_Response *fresh = response_of(bounded_text_c(&text), text.length_bytes, CONTENT_TEXT);
+        bounded_text_done(&text);
+        if (!fresh)
+            return MHD_NO;
+        if (cached->response)
+            MHD_destroy_response(cached->response);
+        *cached = (struct cached_response){.response = fresh, .version = version, .failed = failed};
+    }
+    return MHD_queue_response(connection, status, cached->response);
+}
+
+/* Exposes only the number of connections, not their addresses: this endpoint is unauthenticated. */
+static void read_status(struct http_server *server)
+{
+    (void)status_board_read(server->parts.board, &server->status);
+    net_clients_refresh(&server->connected, "/proc/net", &server->status.ports, monotonic_ms());
+    server->status.clients = server->connected.clients;
+    server->status.clients.count = 0;
+}
+
+static enum MHD_Result answer_status(struct http_server *server, struct MHD_Connection *connection)
+{
+    struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
+    /* ?own comes from another sidecar's round, which needs only this pod's data. */
+    if (!has_argument(connection, "own"))
+        status_board_request_round(server->parts.board);
+    if (has_argument(connection, "reread"))
+        status_board_prompt(server->parts.board);
+    read_status(server);
+    bool is_complete = status_json_write(&server->status, server->parts.version, monotonic_ms(), true, &text, NULL);
+    return send_text(connection, is_complete, &text, CONTENT_JSON);
+}
+
+static enum MHD_Result answer_metrics(struct http_server *server, struct MHD_Connection *connection)
+{
+    struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
+    read_status(server);
+    json_t *status =
+        status_json_new_for_metrics(&server->status, &server->counters, server->parts.version, monotonic_ms());
+    bool is_complete = status && metrics_text_write(status, &text);
+    json_decref(status);
+    return send_text(connection, is_complete, &text, CONTENT_METRICS);
+}
+
+#define PATHS_TEXT                                                                                                     \
+    "/livez       liveness: the agent's main loop is running\n"                                                        \
+    "/readyz      readiness: the member is a voter and serves linearizable reads (?verbose lists the checks)\n"        \
+    "/startupz    startup: the agent has written the start plan\n"                                                     \
+    "/healthz     the same as /readyz\n"                                                                               \
+    "/etcd/livez  liveness of etcd: its client port accepts connections, or its start is on hold\n"                    \
+    "/            status page, in a browser\n"                                                                         \
+    "/status      status of the member and the cluster, as JSON\n"                                                     \
+    "/metrics     Prometheus metrics\n"                                                                                \
+    "/version     version of etcd-usher, as JSON\n"                                                                    \
+    "/prestop     preStop hook: decides whether the member leaves the cluster, and blocks until that is done\n"
+
+static bool wants_html(struct MHD_Connection *connection)
+{
+    const char *accepted = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ACCEPT);
+    return accepted != NULL && strstr(accepted, "text/html") != NULL;
+}
+
+static enum MHD_Result answer_page(struct http_server *server, struct MHD_Connection *connection)
+{
+    struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
+    status_board_request_round(server->parts.board);
+    read_status(server);
+    json_t *status = status_json_new(&server->status, server->parts.version, monotonic_ms());
+    bool is_complete = status && page_html_write(status, &text);
+    json_decref(status);
+    return send_text(connection, is_complete, &text, CONTENT_HTML);
+}
+
+/* Responds with 405. `allowed` is the value of the Allow header. */
+static enum MHD_Result http_answer_bad_method(struct http_server *server, struct MHD_Connection *connection,
+                                              const char *allowed)
+{
+    static const char message[] = "method not allowed: use GET or HEAD (only GET for /prestop)\n";
+    server->counters.bad_methods++;
+    struct MHD_Response *response = response_of(message, sizeof message - 1, CONTENT_TEXT);
+    if (response)
+        (void)MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, allowed);
+    return send_once(connection, MHD_HTTP_METHOD_NOT_ALLOWED, response);
+}
+
+/* -- /prestop -- */
+
+static unsigned status_of(enum usher_exit exit)
+{
+    if (exit == USHER_EXIT_DONE)
+        return MHD_HTTP_OK;
+    return exit == USHER_EXIT_REFUSED ? MHD_HTTP_CONFLICT : MHD_HTTP_SERVICE_UNAVAILABLE;
+}
+
+static enum MHD_Result send_no_verdict(struct MHD_Connection *connection, const char *why)
+{
+    return send_printf(connection, MHD_HTTP_SERVICE_UNAVAILABLE, CONTENT_TEXT,
+                       "the leave request has no result: %s\ncheck /status to see whether the member was removed\n",
+                       why);
+}
+
+/* Called again by the library after the connection was resumed. */
+static enum MHD_Result answer_prestop(struct http_server *server, struct MHD_Connection *connection,
+                                      struct connection_entry *entry)
+{
+    if (!entry)
+        return send_no_verdict(connection, "the agent has too many open connections");
+    if (!entry->has_ticket) {
+        if (server->waiting >= HTTP_PRESTOPS_MAX)
+            return send_no_verdict(connection,
+                                   "too many requests to /prestop are already waiting; those are still being handled");
+        entry->ticket = leave_request_ask(server->parts.leave, LEAVE_ASKED_HTTP);
+        entry->since_ms = monotonic_ms();
+        entry->has_ticket = true; /* needed because the ticket can be 0 if a result already existed */
+    }
+    struct leave_verdict verdict;
+    if (leave_request_verdict(server->parts.leave, entry->ticket, &verdict))
+        return send_printf(connection, status_of(verdict.exit), CONTENT_TEXT, "%s\nreason: %s (%d)\n", verdict.text,
+                           reason_name(verdict.reason), (int)verdict.reason);
+    if (server->is_terminating)
+        return send_no_verdict(connection, "the sidecar is exiting");
+    if (monotonic_ms() - entry->since_ms >= server->parts.leave_limit_ms)
+        return send_no_verdict(connection, "it timed out");
+    entry->is_suspended = true;
+    server->waiting++;
+    MHD_suspend_connection(connection);
+    return MHD_YES;
+}
+
+/* Returns the connection's entry, or NULL if none was free. */
+static struct connection_entry *http_entry_of(struct MHD_Connection *connection)
+{
+    const union MHD_ConnectionInfo *info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+    return info ? info->socket_context : NULL;
+}
+
+/* Creates the reusable response for a successful probe. The caller owns it. Returns NULL if out of memory. */
+static struct MHD_Response *http_ok_response(void) { return response_of("ok\n", 3, CONTENT_TEXT); }
+
+static enum MHD_Result http_answer(struct http_server *server, struct MHD_Connection *connection, const char *url,
+                                   bool is_head)
+{
+    static const struct {
+        const char *path;
+        enum probe probe;
+    } probes[] = {
+        {"/readyz", PROBE_READY},     {"/livez", PROBE_LIVE},           {"/healthz", PROBE_READY},
+        {"/startupz", PROBE_STARTUP}, {"/etcd/livez", PROBE_ETCD_LIVE},
+    };
+    for (size_t i = 0; i < sizeof probes / sizeof probes[0]; i++)
+        if (strcmp(url, probes[i].path) == 0)
+            return answer_probe(server, connection, probes[i].probe);
+    if (strcmp(url, "/status") == 0)
+        return answer_status(server, connection);
+    if (strcmp(url, "/metrics") == 0)
+        return answer_metrics(server, connection);
+    if (strcmp(url, "/version") == 0)
+        return send_printf(connection, MHD_HTTP_OK, CONTENT_JSON, "{\"etcd-usher\":\"%s\"}\n", server->parts.version);
+    if (strcmp(url, "/prestop") == 0)
+        return is_head ? http_answer_bad_method(server, connection, "GET")
+                       : answer_prestop(server, connection, http_entry_of(connection));
+    if (strcmp(url, "/") != 0) {
+        server->counters.not_found++;
+        return send_printf(connection, MHD_HTTP_NOT_FOUND, CONTENT_TEXT,
+                           "path not found; available paths:\n\n" PATHS_TEXT);
+    }
+    if (wants_html(connection))
+        return answer_page(server, connection);
+    return send_printf(connection, MHD_HTTP_OK, CONTENT_TEXT,
+                       "etcd-usher: manages the membership of this etcd member\n\n" PATHS_TEXT);
+}
+
+/* --- connections and timeouts --- */
 enum { CONNECTION_MEMORY_BYTES = 8 * 1024, SWEEP_PAUSE_MS = 250, LIBRARY_IDLE_SECONDS = 15 };
 
 static void resume(struct http_server *server, struct connection_entry *entry)
