@@ -27,8 +27,3 @@ void message_for_owner(const struct set_record *record, const char *set_record, 
 bool message_offered_permit(const struct join_decision *decision, char out[PERMIT_TEXT_BYTES]);
 /* "http://10.0.0.1:2379: unreachable (...); http://10.0.0.2:2379: no quorum" */
 void message_add_endpoints(struct bounded_text *text, const struct cluster_view *view);
-/* Appends the evidence: what was seen on the volume, in the set record and at the endpoints. */
-void message_add_seen(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
-                      const struct message_details *details);
-/* Appends `before` and the ID as etcdctl prints it; nothing if the ID is 0. */
-void message_add_hex(struct bounded_text *text, const char *before, uint64_t id);
