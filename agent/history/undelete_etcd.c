@@ -5,6 +5,7 @@
 
 #include "undelete_parts.h"
 #include "usher/client/etcd/etcd_wire.h"
+#include "usher/io/etcd_json.h"
 #include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
 
@@ -90,10 +91,10 @@ void undelete_note_progress(struct undelete *run)
 }
 
 /* --- Calls --- */
-static enum undelete_outcome read_reply(struct undelete *run, const struct bounded_text *text, json_t **out_reply,
+/* Takes ownership of `reply`, which may be NULL. */
+static enum undelete_outcome read_reply(struct undelete *run, json_t *reply, json_t **out_reply,
                                         struct usher_error *err)
 {
-    json_t *reply = json_loadb(bounded_text_c(text), text->length_bytes, 0, NULL);
     struct cluster_id from = {(uint64_t)undelete_read_number(json_object_get(reply, "header"), "cluster_id")};
 
     if (!cluster_id_is_known(run->cluster))
@@ -153,17 +154,16 @@ static bool may_continue(const struct undelete *run, struct usher_error *err)
 static enum undelete_outcome call_once(struct undelete *run, const char *path, const char *body, json_t **out_reply,
                                        bool *out_is_transient, struct usher_error *err)
 {
-    const struct world *world = run->admin->world;
-    struct plain_response response = {0};
+    struct deadline deadline = deadline_earlier(run->by, deadline_in_ms(CALL_MS));
+    struct plain_response response;
+    json_t *reply = etcd_json_exchange(run->admin->world, run->address, path, body, deadline, &response);
     enum undelete_outcome outcome = OUTCOME_NO_RESPONSE;
 
-    world->maintenance.raw_request(world->self, run->address, path, body,
-                                   deadline_earlier(run->by, deadline_in_ms(CALL_MS)), &response);
     *out_is_transient = response.status == 0;
     if (response.status == 0)
         usher_error_set(err, "no complete response from %s: %.200s", run->address, bounded_text_c(&response.text));
     else if (response.status == 200)
-        outcome = read_reply(run, &response.text, out_reply, err);
+        outcome = read_reply(run, reply, out_reply, err);
     else
         outcome = read_refusal(run, &response.text, out_is_transient, err);
     run->is_cluster_confirmed = outcome == OUTCOME_OK || (run->is_cluster_confirmed && !*out_is_transient);

@@ -10,3 +10,9 @@
  * of etcd or libcurl. A write may then have been applied. */
 USHER_MUST_CHECK json_t *etcd_json_call(const struct world *world, const char *address, const char *path,
                                         const char *body, struct deadline deadline, struct usher_error *err);
+
+/* The same call, for a caller that classifies failures itself. Returns NULL unless the status is 200 and the body is a
+ * JSON object. Always sets `out_response`, whose text the caller releases with bounded_text_done(). */
+USHER_MUST_CHECK json_t *etcd_json_exchange(const struct world *world, const char *address, const char *path,
+                                            const char *body, struct deadline deadline,
+                                            struct plain_response *out_response);
