@@ -7,8 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <time.h>
 
 #include "backup/store/store_parts.h"
+#include "usher/util/utc_time.h"
 
 enum { POLL_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, RESPONSE_TIMEOUT_FACTOR = 5 };
 
@@ -202,8 +204,7 @@ static bool set_signed_headers(struct s3_call *call, const char *path)
 {
     const struct s3_request *request = &call->request;
     const struct s3_access *access = call->access;
-    char now[32], authorization[S3_AUTHORIZATION_BYTES];
-    uint64_t digits = snapshot_time_now();
+    char now[UTC_TIME_BYTES], authorization[S3_AUTHORIZATION_BYTES];
     const struct s3_header headers[] = {
         {"content-md5", request->sum},
         {"content-type", request->body != NULL ? "application/xml" : NULL},
@@ -223,7 +224,7 @@ static bool set_signed_headers(struct s3_call *call, const char *path)
                                               .headers = headers,
                                               .header_count = sizeof headers / sizeof headers[0]};
 
-    snprintf(now, sizeof now, "%08" PRIu64 "T%06" PRIu64 "Z", digits / 1000000, digits % 1000000);
+    utc_time_text(time(NULL), UTC_COMPACT, now);
     for (size_t i = 0; i < to_sign.header_count; i++)
         if (headers[i].value != NULL && !add_header(call, headers[i].name, headers[i].value))
             return false;
