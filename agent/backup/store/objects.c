@@ -93,7 +93,7 @@ static bool decode(struct store *store, const struct store_location *object, con
                    struct unpack *unpack, struct usher_error *err)
 {
     struct age_reader *age = age_reader_new(source, (struct byte_sink){unpack, unpack_add});
-    const struct source_sink sink = {.name = source->label, .take = age_reader_add, .self = age};
+    const struct source_sink sink = {.name = source->label, .content = {age, age_reader_add}};
     bool is_read, is_done;
 
     if (age == NULL)

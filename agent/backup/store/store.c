@@ -194,7 +194,7 @@ static bool read_source(const struct store *store, const struct store_location *
                         struct usher_error *err)
 {
     const char *slash = strrchr(source->path, '/');
-    const struct source_sink sink = {reader->name, snapshot_reader_expect, snapshot_reader_add, reader};
+    const struct source_sink sink = {reader->name, snapshot_reader_expect, {reader, snapshot_reader_add}};
     struct snapshot_name name;
 
     reader->needs_checksum = snapshot_name_read(slash != NULL ? slash + 1 : source->path, &name);
@@ -228,7 +228,7 @@ bool store_receive(int fd, const char *label, const char *key_file, const struct
                    const char *data_dir, struct store_result *out_result, struct usher_error *err)
 {
     struct snapshot_reader reader;
-    const struct source_sink sink = {.name = label, .take = snapshot_reader_add, .self = &reader};
+    const struct source_sink sink = {.name = label, .content = {&reader, snapshot_reader_add}};
     bool is_done = snapshot_reader_begin(&reader, label, key_file, limits, path, err) &&
                    store_file_copy(fd, limits, &sink, err) && snapshot_reader_verify(&reader, err);
 

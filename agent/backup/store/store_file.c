@@ -120,7 +120,7 @@ bool store_file_copy(int fd, const struct store_limits *limits, const struct sou
             break;
         bytes = read(fd, piece, PIECE_BYTES);
         if (bytes > 0)
-            is_good = to->take(to->self, piece, (size_t)bytes, err);
+            is_good = to->content.take(to->content.self, piece, (size_t)bytes, err);
         else if (bytes < 0 && errno != EINTR && errno != EAGAIN)
             is_good = usher_error_errno(err, errno, "cannot read %s", to->name);
     }
@@ -135,7 +135,7 @@ bool store_file_read(const char *path, const struct store_limits *limits, const 
     bool is_done;
     int from;
 
-    if (!store_file_stat(path, &file, err) || (to->expect != NULL && !to->expect(to->self, file.bytes, err)))
+    if (!store_file_stat(path, &file, err) || (to->expect != NULL && !to->expect(to->content.self, file.bytes, err)))
         return false;
     from = open(path, O_RDONLY | O_CLOEXEC);
     if (from < 0)

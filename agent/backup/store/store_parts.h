@@ -3,6 +3,7 @@
 
 #include "backup/format/encoder.h"
 #include "backup/format/snapshot_reader.h"
+#include "usher/util/byte_sink.h"
 
 /* A growable list of the snapshot names in a folder. */
 struct name_list {
@@ -27,10 +28,9 @@ struct folder_visitor {
 /* Receives a file or object as it is stored. */
 struct source_sink {
     const char *name; /* for messages */
-    /* Learns the size before the first piece; 0 = unknown. May be NULL. */
+    /* Learns the size before the first piece; 0 = unknown. It is passed `content.self`. May be NULL. */
     bool (*expect)(void *self, uint64_t bytes, struct usher_error *err);
-    bool (*take)(void *self, const void *piece, size_t bytes, struct usher_error *err);
-    void *self;
+    struct byte_sink content;
 };
 
 struct s3;

@@ -74,7 +74,7 @@ static bool begin_response(struct download *download, uint64_t length_bytes, str
 
     if (download->bytes == 0) {
         snprintf(download->etag, sizeof download->etag, "%s", etag);
-        return download->to->expect == NULL || download->to->expect(download->to->self, length_bytes, err);
+        return download->to->expect == NULL || download->to->expect(download->to->content.self, length_bytes, err);
     }
     if (strncmp(etag, download->etag, sizeof download->etag - 1) == 0)
         return true;
@@ -89,7 +89,7 @@ static bool take(void *self, const void *piece, size_t bytes, uint64_t length_by
     if (download->call.taken_bytes == 0 && !begin_response(download, length_bytes, err))
         return false;
     download->bytes += bytes;
-    return download->to->take(download->to->self, piece, bytes, err);
+    return download->to->content.take(download->to->content.self, piece, bytes, err);
 }
 
 /* Each attempt resumes where the last one stopped. */
