@@ -212,7 +212,7 @@ def test_the_hook_is_on_etcds_container_and_has_time(case, found):
 
 
 def test_probes_go_to_paths_that_the_sidecar_answers(found):
-    with open(os.path.join(charts.ROOT, "agent", "server", "http_answers.c"), encoding="utf-8") as source:
+    with open(os.path.join(charts.ROOT, "agent", "server", "http_server.c"), encoding="utf-8") as source:
         answered = set(re.findall(r'\{"(/[a-z/]+)", PROBE_', source.read()))
     containers = charts.containers_of(charts.pod_of(found))
     port = int(charts.env_of(containers["usher"])["USHER_LISTEN"].rsplit(":", 1)[1])
