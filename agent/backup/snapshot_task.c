@@ -62,11 +62,13 @@ static void ask_others(struct snapshot_memory *memory, const struct iteration *i
     const struct usher *usher = iteration->usher;
     const struct world *world = usher->world;
     struct agent_report reported[MEMBERS_MAX];
+    struct deadline by;
 
     if (usher->record_store.read != NULL && iteration_read_record(iteration) && usher->record.state == RECORD_CLUSTER)
         learn(memory, iteration, &usher->record.snapshot);
-    memory->another_in_progress = false;
-    survey_agents(world, &usher->view.list, usher_deadline(usher, ASK_MS), reported);
+    by = usher_deadline(usher, ASK_MS);
+    memory->another_in_progress = deadline_is_over(by); /* unknown, so wait */
+    survey_agents(world, &usher->view.list, by, reported);
     memset(memory->stores_elsewhere, 0, sizeof memory->stores_elsewhere);
     for (size_t i = 0; i < usher->view.list.count; i++) {
         struct member_id id = usher->view.list.members[i].id;

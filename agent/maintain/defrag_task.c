@@ -105,7 +105,8 @@ static void disarm(struct no_space_memory *memory, const struct iteration *itera
                                                (struct alarm){ALARM_NO_SPACE, alarms->members[i]},
                                                usher_deadline(usher, WRITE_MS), &answer);
     if (answer.outcome != CALL_OK) {
-        memory->again_at_ms = now_ms + REFUSED_AGAIN_MS;
+        if (answer.outcome == CALL_REFUSED)
+            memory->again_at_ms = now_ms + REFUSED_AGAIN_MS;
         log_warn("cannot disarm the NOSPACE alarm: %s", answer.message);
         return;
     }

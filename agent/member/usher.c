@@ -31,7 +31,11 @@ struct deadline usher_deadline(const struct usher *usher, int64_t wanted_ms)
     return limit->grant != NULL ? limit->grant(limit->self, wanted_ms) : deadline_in_ms(wanted_ms);
 }
 
-void usher_prepare_call(const struct usher *usher, int64_t limit_ms) { (void)usher_deadline(usher, limit_ms); }
+void usher_prepare_call(const struct usher *usher, int64_t limit_ms)
+{
+    if (usher->call_limit.prepare != NULL)
+        usher->call_limit.prepare(usher->call_limit.self, limit_ms);
+}
 
 void usher_event(const struct usher *usher, bool is_warning, const char *reason, const struct message *message)
 {

@@ -186,8 +186,9 @@ static void run_iteration(struct sidecar *sidecar)
         if (iteration_is_serving_voter(&sidecar->iteration)) /* readiness must not wait for the remaining tasks */
             publish(sidecar);
     }
-    run_tasks(sidecar, PHASE_BACKUP);
     /* With `local_is_enough`, the next iteration is urgent. */
+    if (sidecar->iteration.asked != LEAVE_NOT_ASKED || !sidecar->poll.local_is_enough)
+        run_tasks(sidecar, PHASE_BACKUP);
     if (sidecar->iteration.asked == LEAVE_NOT_ASKED && !sidecar->poll.local_is_enough)
         run_time_boxed_tasks(sidecar);
     read_plan(sidecar);

@@ -4,6 +4,9 @@
  * last 2.5 s. If a call could outlast that read, the loop first makes and publishes a new one. So a task with several
  * slow calls, as between regions, still finishes. Work that needs more time must be a job (io/job_api.h).
  *
+ * The time of those reads is not taken from the task. A poll of all members and an event keep their own limits, of 2 s
+ * and 1 s. Access to the data volume has none.
+ *
  * This works because such a task takes every deadline from usher_deadline(), which the lint checks. */
 #pragma once
 

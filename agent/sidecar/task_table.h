@@ -7,7 +7,7 @@
 enum task_phase {
     PHASE_ALWAYS = 1,
     PHASE_UNLESS_ASKED, /* skipped while a leave request is pending. The status is published after it */
-    PHASE_BACKUP,       /* in every iteration, because a running job must end before etcd stops */
+    PHASE_BACKUP,       /* also during a leave request, because a running job must end before etcd stops */
     /* Like PHASE_UNLESS_ASKED, but time-boxed: the next iteration resumes after the task that overran. */
     PHASE_AS_TIME_ALLOWS,
     PHASE_WHEN_ASKED, /* for a leave request, even after an interrupted poll */

@@ -8,14 +8,16 @@
 #include "usher/volume/wal_header.h"
 
 /* By name: a backup tool restores the pods without their owner references. */
-static void read_our_set(const struct usher *usher, struct stateful_set_facts *out, struct usher_error *err)
+static void read_our_set(const struct usher *usher, struct deadline by, struct stateful_set_facts *out,
+                         struct usher_error *err)
 {
     const struct stateful_set_facts named = stateful_set_named(usher->settings->join.slot_name);
 
     if (named.name[0] == '\0')
         out->answer = API_NOT_FOUND;
     else
-        usher->world->kube.read_set(usher->world->self, named.name, usher_deadline(usher, API_READ_MS), out, err);
+        usher->world->kube.read_set(usher->world->self, named.name, deadline_earlier(by, deadline_in_ms(API_READ_MS)),
+                                    out, err);
 }
 
 static bool volume_may_be_from_elsewhere(const struct settings *settings)
@@ -48,11 +50,14 @@ static bool read_and_judge(struct usher *usher, const struct record_ownership *b
 {
     struct set_record *record = &usher->record;
     struct owner_evidence evidence = {0};
+    /* For both reads, because no status may be published while the record is read but not judged. */
+    struct deadline by = usher_deadline(usher, RECORD_READ_MS + API_READ_MS);
 
-    if (!usher->record_store.read(usher->record_store.self, usher_deadline(usher, RECORD_READ_MS), record, err))
+    if (!usher->record_store.read(usher->record_store.self, deadline_earlier(by, deadline_in_ms(RECORD_READ_MS)),
+                                  record, err))
         return false;
     if (record_owner_needs_evidence(record, before)) {
-        read_our_set(usher, &evidence.set, err);
+        read_our_set(usher, by, &evidence.set, err);
         if (evidence.set.answer == API_UNKNOWN && !evidence.set.is_forbidden)
             return usher_error_wrap(err, "cannot check whether the set record belongs to this StatefulSet");
         *err = (struct usher_error){0};
@@ -117,7 +122,7 @@ bool observe_set_uid(struct usher *usher, bool *out_is_new)
     struct record_ownership *ownership = &usher->record.ownership;
     struct stateful_set_facts set = {0};
 
-    read_our_set(usher, &set, NULL);
+    read_our_set(usher, deadline_never(), &set, NULL);
     *out_is_new = set.answer == API_FOUND && strcmp(set.uid, ownership->set_uid) != 0;
     if (*out_is_new)
         memcpy(ownership->set_uid, set.uid, sizeof ownership->set_uid);

@@ -421,7 +421,7 @@ bool sidecar_renew_quorum_read(struct sidecar *sidecar)
     observe_add_address(&request, sidecar->usher.settings->local_endpoint, true);
     is_read = view != NULL && world->etcd.poll(world->self, &request, deadline_in_ms(POLL_MS), view, NULL) &&
               view->endpoint_count > 0 && has_served_read(&view->endpoints[0]) &&
-              is_ours(iteration, &view->endpoints[0]);
+              is_ours(iteration, &view->endpoints[0]) && !view->endpoints[0].is_corrupt;
     if (is_read)
         iteration->quorum_read_at_ms = began_ms;
     free(view);

@@ -118,7 +118,8 @@ struct join_progress {
 
 /* Shortens the deadlines of calls while an optional task runs (agent/sidecar/optional_task.h). Zeroed = no limit. */
 struct call_limit {
-    struct deadline (*grant)(void *self, int64_t wanted_ms);
+    struct deadline (*grant)(void *self, int64_t wanted_ms); /* usher_deadline() */
+    void (*prepare)(void *self, int64_t limit_ms);           /* usher_prepare_call() */
     void *self;
 };
 
@@ -166,7 +167,8 @@ void usher_init(struct usher *usher, const struct settings *settings, const stru
                 const struct record_store *store_or_null);
 
 /* Returns the deadline for a call that is about to be made, and should get `wanted_ms`. An optional task may get less,
- * and must take all its deadlines from here. Call it once for each call. */
+ * and must take all its deadlines from here. Call it once for each call. It may publish the status,
+ * so struct usher must be consistent. */
 struct deadline usher_deadline(const struct usher *usher, int64_t wanted_ms);
 /* Announces a call that has a limit of its own, and must not be cut short. */
 void usher_prepare_call(const struct usher *usher, int64_t limit_ms);

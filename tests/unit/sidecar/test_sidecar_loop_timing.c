@@ -310,9 +310,44 @@ static void only_a_read_by_our_member_keeps_it_ready(void **state)
     assert_int_not_equal(probe_judge(&last.health, PROBE_READY, monotonic_ms()), 0);
 
     fake.view.endpoints[0].member.value = 1;
+    fake.view.endpoints[0].is_corrupt = true;
+    run_greedy_task();
+    assert_int_not_equal(probe_judge(&last.health, PROBE_READY, monotonic_ms()), 0);
+
+    fake.view.endpoints[0].is_corrupt = false;
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
     run_greedy_task();
     assert_int_not_equal(probe_judge(&last.health, PROBE_READY, monotonic_ms()), 0);
+}
+
+enum { SLOW_READ_MS = 800 };
+
+static bool slow_poll(void *self, const struct poll_request *request, struct deadline deadline,
+                      struct cluster_view *out_view, struct usher_error *err)
+{
+    (void)self, (void)request, (void)deadline, (void)err;
+    fake_clock_advance(SLOW_READ_MS);
+    *out_view = fake.view;
+    return true;
+}
+
+static void make_five_calls(void *memory, const struct iteration *iteration)
+{
+    (void)memory;
+    for (int i = 0; i < 5; i++) {
+        assert_true(deadline_left_ms(usher_deadline(iteration->usher, OPTIONAL_CALL_MS)) >= SLOW_READ_MS);
+        fake_clock_advance(SLOW_READ_MS);
+    }
+}
+
+/* Otherwise a NOSPACE alarm would never be disarmed on an overloaded etcd. */
+static void slow_reads_of_the_loop_do_not_starve_an_optional_task(void **state)
+{
+    (void)state;
+    get_ready();
+    fake.world.etcd.poll = slow_poll;
+    sidecar.poll_ms = SLOW_READ_MS;
+    optional_task_run(&sidecar, &(struct sidecar_task){.run_iteration = make_five_calls}, NULL);
 }
 
 static void call_once(void *memory, const struct iteration *iteration)
@@ -403,6 +438,7 @@ int main(void)
                                               TEST(an_optional_task_has_one_deadline_for_all_its_calls),
                                               TEST(only_a_read_by_our_member_keeps_it_ready),
                                               TEST(a_quick_optional_task_costs_no_read),
+                                              TEST(slow_reads_of_the_loop_do_not_starve_an_optional_task),
                                               TEST(a_learner_is_promoted_after_one_full_poll),
                                               TEST(a_restart_is_quick_if_nothing_depends_on_etcds_exit)};
     return cmocka_run_group_tests_name("sidecar_loop_timing", tests, NULL, NULL);

@@ -82,7 +82,8 @@ void sidecar_set_cluster(struct sidecar *sidecar, struct cluster_id cluster);
 
 /* Polls the local etcd, and the other members if needed, and updates the iteration and the cluster view (poll.c). */
 void sidecar_poll(struct sidecar *sidecar);
-/* Makes a linearizable read through the local etcd, and changes only iteration.quorum_read_at_ms. False if it failed.
+/* Makes a linearizable read through the local etcd, and changes only iteration.quorum_read_at_ms. False if it failed,
+ * or etcd reports a CORRUPT alarm.
  */
 bool sidecar_renew_quorum_read(struct sidecar *sidecar);
 /* Reads our member's identity from the volume, without any network request. */
