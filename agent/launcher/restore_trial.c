@@ -1,5 +1,6 @@
-/* The trial of a restore (docs/design.md, Restore). The snapshot is restored beside the member's data, and an isolated
- * etcd serves it until the agent has checked it. The same directory later becomes the member's data. */
+/* The trial of a restore (agent/member/restore/rules/README.md, Restore). The snapshot is restored beside the member's
+ * data, and an isolated etcd serves it until the agent has checked it. The same directory later becomes the member's
+ * data. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>

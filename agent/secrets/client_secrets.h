@@ -1,4 +1,4 @@
-/* What `etcd-usher secrets` publishes for etcd's clients (docs/design.md, Application users). */
+/* What `etcd-usher secrets` publishes for etcd's clients (agent/users/rules/README.md, Application users). */
 #pragma once
 
 #include "usher/client/kube/kube_client.h"

@@ -27,8 +27,9 @@ USHER_MUST_CHECK bool kube_data_put(struct kube_data *data, const char *key, con
 /* Creates the object, or replaces the version that was read. Fails if it was created or changed meanwhile. */
 USHER_MUST_CHECK bool kube_data_write(struct kube_client *client, struct kube_data *data, struct usher_error *err);
 
-/* Creates the Secrets of a cluster (docs/design.md, Generated Secrets). The CA and the password are never replaced; a
- * certificate is issued again when pki_renewal_cause() says so. Safe to interrupt, repeat and run concurrently. Logs
- * what it finds and changes. Fails with USHER_EXIT_REFUSED if going on would lock the members out of their cluster. */
+/* Creates the Secrets of a cluster (agent/secrets/rules/README.md, Generated Secrets). The CA and the password are
+ * never replaced; a certificate is issued again when pki_renewal_cause() says so. Safe to interrupt, repeat and run
+ * concurrently. Logs what it finds and changes. Fails with USHER_EXIT_REFUSED if going on would lock the members out of
+ * their cluster. */
 USHER_MUST_CHECK bool generated_secrets_ensure(struct kube_client *client, const struct secrets_settings *settings,
                                                struct usher_error *err);

@@ -40,7 +40,7 @@ PROCESSES_AND_PAGES = without(*UNRELATED, *C_TESTS, "tests/lint", "tests/charts"
 PROCESSES = PROCESSES_AND_PAGES + without(*PAGES)
 # The tests on pods run the commands of the guides. These pages are not guides.
 NOT_GUIDES = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md", "docs/architecture.md", "docs/design.md", "docs/limitations.md",
-              "docs/performance.md", "docs/releasing.md")
+              "docs/performance.md", "docs/releasing.md", "docs/audit.md", "agent/*.md")
 CHARTS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/cluster/test_*", "tests/kube/test_*")
 PODS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "tests/cluster/test_*",
                "tests/charts/test_*")

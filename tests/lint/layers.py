@@ -115,6 +115,7 @@ def check_layers() -> list[str]:
                 problems.append(f"{path}:{number}: includes {target}: {why}")
             if directory_of(path) != directory_of(target) or path.startswith("include/"):
                 used_elsewhere.add(target)
+    problems += [f"agent/{name}/ has no README.md" for name in [*CORE, *FEATURES] if not os.path.exists(f"agent/{name}/README.md")]
     problems += [f"{path}: no other directory uses it, so move it to agent/{name_of(path)}"
                  for path in sources() if path.startswith("include/") and path not in used_elsewhere and not is_common(path)]
     return problems

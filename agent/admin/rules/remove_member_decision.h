@@ -1,4 +1,4 @@
-/* Decides whether and in which order to remove the members that an operator names (docs/design.md, Admin commands).
+/* Decides whether and in which order to remove the members that an operator names (README.md, Admin commands).
  * These members have no agent to remove them: old machines, a plain StatefulSet, a kubeadm control plane. A wrong
  * removal destroys a cluster, so there are two checks. The owner of every member is checked once, before any change.
  * Then each step is decided from a fresh member list. */

@@ -1,4 +1,4 @@
-/* May the member of a pod be removed, so that the pod joins again as a new member (docs/design.md, Replacing a member)?
+/* May the member of a pod be removed, so that the pod joins again as a new member (README.md, Replacing a member)?
  *
  * ADMIN_DONE is the proof that the pod has no member, on which the caller may delete the pod and its volume. Pure. */
 #pragma once

@@ -1,4 +1,4 @@
-/* Decides whether a scheduled snapshot is due, and which member takes it (--snapshot-every; docs/design.md, Snapshots).
+/* Decides whether a scheduled snapshot is due, and which member takes it (--snapshot-every; README.md, Snapshots).
  * Each sidecar decides alone, from the member list and the newest snapshot that it knows. No coordination is needed:
  * two simultaneous snapshots have different names, and do no harm. A wrong clock therefore causes extra snapshots,
  * or delays one by at most an interval. */

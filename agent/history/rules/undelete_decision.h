@@ -1,4 +1,4 @@
-/* The decisions of `etcd-usher undelete` (docs/design.md, Undelete): what happens to each key, whether the keys fit
+/* The decisions of `etcd-usher undelete` (README.md, Undelete): what happens to each key, whether the keys fit
  * the quota, and which range the next page of etcd's history covers. */
 #pragma once
 

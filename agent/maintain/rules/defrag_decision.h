@@ -1,5 +1,5 @@
 /* Decides the next step of `etcd-usher shrink`: which member is defragmented next, and whether the cluster can spare it
- * meanwhile (docs/design.md, Admin commands). */
+ * meanwhile (agent/admin/rules/README.md, Admin commands). */
 #pragma once
 
 #include "usher/admin/rules/admin_decision.h"

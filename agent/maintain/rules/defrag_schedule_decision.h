@@ -1,4 +1,4 @@
-/* Decides whether to start a scheduled defragmentation (--shrink-at; docs/design.md, Defragmentation). etcd's database
+/* Decides whether to start a scheduled defragmentation (--shrink-at; README.md, Defragmentation). etcd's database
  * file never shrinks by itself, and the quota counts its free pages too. The leader's sidecar decides whether to start;
  * `etcd-usher shrink` does the work, by its own rules. */
 #pragma once
@@ -30,7 +30,7 @@ bool defrag_schedule_is_open(const struct defrag_schedule_facts *facts);
 bool defrag_schedule_should_start(const struct defrag_schedule_facts *facts);
 
 /* --- the NOSPACE alarm --- */
-/* Decides how to recover from a NOSPACE alarm without discarding data (--shrink-at; docs/design.md, Defragmentation).
+/* Decides how to recover from a NOSPACE alarm without discarding data (--shrink-at; README.md, Defragmentation).
  * The alarm means that a member's database has reached its quota, and all members reject writes. As in etcd's guide,
  * the remedy is to defragment and then disarm the alarm. Compaction is left to the operator or to auto-compaction. The
  * leader's sidecar decides again at every poll, because the leader changes during the recovery. */

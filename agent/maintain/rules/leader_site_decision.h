@@ -1,4 +1,4 @@
-/* Decides whether to transfer the leadership to our member (`--leader-side=ours`; docs/design.md, Leader placement).
+/* Decides whether to transfer the leadership to our member (`--leader-side=ours`; README.md, Leader placement).
  * Restarts and elections can move the leadership anywhere, and every write pays the round trip to the leader. Only the
  * operator knows where the clients are, so the leadership returns to the configured site once the cluster has been
  * stable for a minute. */

@@ -1,4 +1,4 @@
-/* Decides the next step of a migration from one site to another (docs/design.md, Migration). The step follows from the
+/* Decides the next step of a migration from one site to another (README.md, Migration). The step follows from the
  * member list and the two StatefulSets alone, so an interrupted migration can be resumed from anywhere. A site is the
  * members of one set. A rollback is the same migration with source and target exchanged. */
 #pragma once

@@ -1,6 +1,6 @@
-/* The next step of `etcd-usher restore` (docs/design.md, Restore). restore_decide() covers everything up to the
- * request, and changes nothing when it refuses. restore_follow() judges a request that was made, up to the verified
- * result. Pure; zeroed facts refuse. */
+/* The next step of `etcd-usher restore` (agent/member/restore/rules/README.md, Restore). restore_decide() covers
+ * everything up to the request, and changes nothing when it refuses. restore_follow() judges a request that was made,
+ * up to the verified result. Pure; zeroed facts refuse. */
 #pragma once
 
 #include "usher/cluster/quorum.h"

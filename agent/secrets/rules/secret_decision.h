@@ -1,4 +1,4 @@
-/* Decides whether `etcd-usher secrets` creates, renews, keeps or refuses one Secret (docs/design.md, Generated
+/* Decides whether `etcd-usher secrets` creates, renews, keeps or refuses one Secret (README.md, Generated
  * Secrets). It refuses whatever would lock running members out. */
 #pragma once
 

@@ -1,4 +1,4 @@
-/* What the agent does with one application user of --users-file (docs/design.md, Application users). */
+/* What the agent does with one application user of --users-file (README.md, Application users). */
 #pragma once
 
 #include "usher/cluster/cluster_view.h"

@@ -98,9 +98,10 @@ enum usher_exit admin_explain(const struct admin_command *admin, const struct ad
 /* Resolves an argument to a member, and adds it to admin->targets. On failure err lists the candidates. */
 USHER_MUST_CHECK bool admin_resolve_member(struct admin_command *admin, const char *argument, struct usher_error *err);
 
-/* Finds which of the unresponsive members are dead; a missing response alone is no proof (docs/design.md, Dead
- * members). A member is dead if the peer metrics of a quorum of voters show it as disconnected twice. Both arrays are
- * indexed like the last member list, and the output must be zeroed. Takes 2 s if any member is unresponsive. */
+/* Finds which of the unresponsive members are dead; a missing response alone is no proof
+ * (agent/member/tasks/rules/README.md, Dead members). A member is dead if the peer metrics of a quorum of voters show
+ * it as disconnected twice. Both arrays are indexed like the last member list, and the output must be zeroed. Takes 2 s
+ * if any member is unresponsive. */
 void admin_find_dead(const struct admin_command *admin, const bool is_unresponsive[MEMBERS_MAX],
                      bool out_is_dead[MEMBERS_MAX]);
 

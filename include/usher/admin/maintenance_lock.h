@@ -1,5 +1,5 @@
 /* The lock that keeps `etcd-usher defrag` and `etcd-usher replace` from taking two voters out of service at once
- * (docs/design.md, Defragmentation).
+ * (agent/maintain/rules/README.md, Defragmentation).
  * A run refuses or waits when it sees a member that is being defragmented or replaced. So the lock only has to cover
  * the time from a run's poll of the members to its defragmentation or removal, and it needs no renewal.
  * The lock is a lease with a fixed ID, which adds no key and expires if its holder dies. During a NOSPACE or CORRUPT

@@ -1,5 +1,6 @@
-/* What an agent with an empty volume learns from the other agents before it bootstraps (docs/design.md, Bootstrap).
- * member/join/observe_bootstrap.c collects it only if all other checks pass. Zeroed = no agent was queried. */
+/* What an agent with an empty volume learns from the other agents before it bootstraps
+ * (agent/member/join/rules/README.md, Bootstrap). member/join/observe_bootstrap.c collects it only if all other checks
+ * pass. Zeroed = no agent was queried. */
 #pragma once
 
 #include "usher/cluster/ids.h"

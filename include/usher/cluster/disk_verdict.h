@@ -1,5 +1,5 @@
-/* Judges a member's disk by etcd's own fsync and commit histograms (docs/design.md, Disks). Each agent judges only its
- * own member, and reports the verdict to the others. */
+/* Judges a member's disk by etcd's own fsync and commit histograms (agent/maintain/rules/README.md, Disks). Each agent
+ * judges only its own member, and reports the verdict to the others. */
 #pragma once
 
 #include "usher/cluster/agent_report.h"

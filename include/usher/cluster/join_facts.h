@@ -1,5 +1,6 @@
-/* The input of the join decision (docs/design.md, Join). member/join/observe.c builds it, and decisions never modify
- * it. A zeroed struct means that everything is unknown, and leads to WAIT. Pointers are borrowed; NULL means not read.
+/* The input of the join decision (agent/member/join/rules/README.md, Join). member/join/observe.c builds it, and
+ * decisions never modify it. A zeroed struct means that everything is unknown, and leads to WAIT. Pointers are
+ * borrowed; NULL means not read.
  */
 #pragma once
 

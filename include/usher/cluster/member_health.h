@@ -1,5 +1,6 @@
-/* The one definition of a healthy member (docs/design.md, Health). Decisions, admin commands, preflight, the status and
- * the metrics all take their verdict from member_health_judge(). member/survey.h collects the signs. */
+/* The one definition of a healthy member (agent/member/tasks/rules/README.md, Health). Decisions, admin commands,
+ * preflight, the status and the metrics all take their verdict from member_health_judge(). member/survey.h collects the
+ * signs. */
 #pragma once
 
 #include "usher/cluster/cluster_view.h"

@@ -1,5 +1,6 @@
-/* A permit is an operator's one-time approval of one unsafe step on a named target (docs/design.md, Permits). The set
- * record's key `permit` and the data volume's file `usher-permit` hold them, separated by commas or line breaks. */
+/* A permit is an operator's one-time approval of one unsafe step on a named target (agent/member/join/rules/README.md,
+ * Permits). The set record's key `permit` and the data volume's file `usher-permit` hold them, separated by commas or
+ * line breaks. */
 #pragma once
 
 #include <stddef.h>

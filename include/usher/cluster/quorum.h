@@ -1,4 +1,4 @@
-/* Decides whether a member can be removed without losing the quorum (docs/design.md, Quorum rule).
+/* Decides whether a member can be removed without losing the quorum (agent/member/tasks/rules/README.md, Quorum rule).
  *
  * A voter may be removed if a quorum of the remaining voters is healthy. cluster/member_health.h defines
  * that term. Adding or removing a learner does not affect the quorum, and needs only a linearizable read. The last

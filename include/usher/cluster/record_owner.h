@@ -1,6 +1,6 @@
-/* Does the set record belong to this StatefulSet (docs/design.md, Ownership)? A copied namespace has a copy of the
- * record, with the member IDs and client URLs of the original. Names and URLs prove nothing, because they are copied
- * too. UIDs do, because the API server never assigns one twice. */
+/* Does the set record belong to this StatefulSet (agent/member/join/rules/README.md, Ownership)? A copied namespace has
+ * a copy of the record, with the member IDs and client URLs of the original. Names and URLs prove nothing, because they
+ * are copied too. UIDs do, because the API server never assigns one twice. */
 #pragma once
 
 #include "usher/cluster/set_record.h"

@@ -1,6 +1,6 @@
-/* A restore request: the key `restore` of the set record (docs/design.md, Restore). `etcd-usher restore` writes it
- * after its checks, and the agents carry it out. It names the cluster that it replaces, so it can be carried out only
- * once. Afterwards it stays as a receipt. */
+/* A restore request: the key `restore` of the set record (agent/member/restore/rules/README.md, Restore). `etcd-usher
+ * restore` writes it after its checks, and the agents carry it out. It names the cluster that it replaces, so it can be
+ * carried out only once. Afterwards it stays as a receipt. */
 #pragma once
 
 #include "usher/cluster/member_list.h"

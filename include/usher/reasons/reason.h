@@ -1,7 +1,6 @@
 /* The reasons for all decisions. Each has a stable number, a short name (used in logs, metric labels, events and
- * /status), a one-sentence message and a remedy. Numbers are never reused. Each topic has a file reason_*.h: 1xx guards
- * and join, 2xx bootstrap, 3xx promotion, 4xx leave, 5xx dead members, 6xx health, 7xx waits that etcd imposes, 8xx
- * access to a running cluster, 9xx admin commands. `etcd-usher explain --reasons` prints this table, and
+ * /status), a one-sentence message and a remedy. Numbers are never reused. Each topic has a file reason_*.h.
+ * `etcd-usher explain --reasons` prints this table, and
  * docs/reasons.md is generated from it. */
 #pragma once
 
@@ -53,7 +52,7 @@
 /* The sentence is what an operator reads first, so it states one fact. Explanations belong in the remedy. */
 enum { REASON_SENTENCE_BYTES = 90 };
 
-/* X(number, symbol, short name, row or section in docs/design.md, sentence, remedy) */
+/* X(number, symbol, short name, row or section in the index of docs/design.md, sentence, remedy) */
 #define USHER_REASONS(X)                                                                                               \
     USHER_REASONS_GUARD(X)                                                                                             \
     USHER_REASONS_JOIN(X)                                                                                              \
@@ -94,7 +93,7 @@ enum reason {
 };
 
 const char *reason_name(enum reason reason); /* "unknown" for a number that is not in the table; never NULL, static */
-const char *reason_row(enum reason reason);  /* its row or section in docs/design.md */
+const char *reason_row(enum reason reason);  /* its row or section in the index of docs/design.md */
 const char *reason_sentence(enum reason reason);
 const char *reason_remedy(enum reason reason); /* for display only: to branch on it, use the next two functions */
 bool reason_has_remedy(enum reason reason);    /* false for NO_REMEDY: there is no next step worth printing */

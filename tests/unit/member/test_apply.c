@@ -321,7 +321,8 @@ static void archiving_clears_the_old_identity(void **state)
                 scratch_exists(scratch_path("%s/launch", fake.settings.plan_dir))); /* etcd is held back */
 }
 
-/* ARCHIVE writes the state file first (docs/design.md, Join). If that fails, the data is not moved. */
+/* ARCHIVE writes the state file first (agent/member/join/rules/README.md, Join). If that fails, the data is not moved.
+ */
 static void the_state_file_is_written_before_archiving(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* Tests which dead member counts as scaled down, and when it is removed (docs/design.md, Dead members). Each row states
- * how it differs from a member that is due for removal. */
+/* Tests which dead member counts as scaled down, and when it is removed (agent/member/tasks/rules/README.md, Dead
+ * members). Each row states how it differs from a member that is due for removal. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

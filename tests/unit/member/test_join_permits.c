@@ -229,7 +229,7 @@ static void archiving_our_own_data_by_permit_needs_free_space(void **state)
     }
 }
 
-/* docs/design.md, Permits: the refusals that a permit can override, and the resulting decisions. */
+/* agent/member/join/rules/README.md, Permits: the refusals that a permit can override, and the resulting decisions. */
 static void each_refusal_has_its_permits(void **state)
 {
     static const struct {

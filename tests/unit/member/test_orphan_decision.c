@@ -1,5 +1,5 @@
-/* Tests which unpromoted learner (orphan) of the local StatefulSet a sidecar promotes, and when (docs/design.md,
- * Promote). */
+/* Tests which unpromoted learner (orphan) of the local StatefulSet a sidecar promotes, and when
+ * (agent/member/tasks/rules/README.md, Promote). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

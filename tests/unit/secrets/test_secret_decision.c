@@ -1,5 +1,5 @@
-/* The table of docs/design.md, Generated Secrets. Each row is checked with every value of the facts that it leaves
- * open. */
+/* The table of agent/secrets/rules/README.md, Generated Secrets. Each row is checked with every value of the facts that
+ * it leaves open. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* The task that applies --users-file (docs/design.md, Application users), against a model of etcd's users and roles. */
+/* The task that applies --users-file (agent/users/rules/README.md, Application users), against a model of etcd's users
+ * and roles. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

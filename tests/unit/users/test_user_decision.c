@@ -1,5 +1,5 @@
-/* The table of docs/design.md, Application users. Each row is checked with every value of the facts that it leaves
- * open. */
+/* The table of agent/users/rules/README.md, Application users. Each row is checked with every value of the facts that
+ * it leaves open. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

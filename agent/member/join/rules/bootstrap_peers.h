@@ -1,4 +1,4 @@
-/* Evaluates the other agents' reports while our volume is empty and no etcd responds (docs/design.md, Bootstrap). The
+/* Evaluates the other agents' reports while our volume is empty and no etcd responds (README.md, Bootstrap). The
  * array of reports has the same indexes as the view's endpoints. */
 #pragma once
 

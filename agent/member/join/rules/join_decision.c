@@ -1,4 +1,4 @@
-/* The join table (docs/design.md, Join): the guards G1 to G5, then the rows for the data directory's contents. */
+/* The join table (README.md, Join): the guards G1 to G5, then the rows for the data directory's contents. */
 #include "join_rows.h"
 
 static const struct action {

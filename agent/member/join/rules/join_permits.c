@@ -1,5 +1,5 @@
 /* Applies permits. Table rows do not look for them: an override is looked up only after a REFUSE or WAIT. So a leftover
- * permit blocks nothing, and a step that needs none does not consume it (docs/design.md, Permits). */
+ * permit blocks nothing, and a step that needs none does not consume it (README.md, Permits). */
 #include <string.h>
 
 #include "join_rows.h"

@@ -1,7 +1,7 @@
-/* Rows R0 to R10 of the join table (docs/design.md, Restore): a member's part in a restore request. The request is an
- * explicit instruction that names the bootstrap member, so the bootstrap policy and the rules that protect an ordinary
- * bootstrap do not apply. What protects it instead is that etcd has served the restored data in a trial, and
- * that every member has confirmed its stop or was declared lost. */
+/* Rows R0 to R10 of the join table (agent/member/restore/rules/README.md, Restore): a member's part in a restore
+ * request. The request is an explicit instruction that names the bootstrap member, so the bootstrap policy and the
+ * rules that protect an ordinary bootstrap do not apply. What protects it instead is that etcd has served the restored
+ * data in a trial, and that every member has confirmed its stop or was declared lost. */
 #include <string.h>
 
 #include "join_rows.h"

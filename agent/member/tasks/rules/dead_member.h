@@ -50,7 +50,7 @@ struct dead_decision dead_forget(struct dead_watch *watch);
 
 /* --- after a scale-down --- */
 /* Decides whether to remove a dead member left by a scale-down, for example because its node failed meanwhile
- * (docs/design.md, Dead members; --ghost-after).
+ * (README.md, Dead members; --ghost-after).
  *
  * A voter's sidecar removes the member once all of this has held continuously for --ghost-after: it is in our set
  * record, our pod's StatefulSet no longer wants its ordinal, its pod is gone (404), no endpoint responds with its ID,
@@ -84,7 +84,7 @@ struct dead_decision ghost_decide(struct dead_watch *watch, struct member_id tar
                                   int64_t after_ms);
 
 /* --- automatic removal --- */
-/* Decides on the automatic removal of dead members (--janitor-after, off by default; docs/design.md, Dead members).
+/* Decides on the automatic removal of dead members (--janitor-after, off by default; README.md, Dead members).
  *
  * The leader's sidecar removes any dead member, one at a time, whichever set it belongs to and whether or not its pod
  * is wanted. The member must have been unresponsive continuously for --janitor-after, and the peer metrics of a quorum

@@ -1,4 +1,4 @@
-/* Whether to restart a learner's etcd that has missed its own publish entry (docs/design.md, Promote).
+/* Whether to restart a learner's etcd that has missed its own publish entry (README.md, Promote).
  *
  * A new etcd publishes its name through Raft, and serves once it has applied that entry. If the entry reaches it inside
  * the leader's snapshot, it never applies it, and waits for a timeout of 5 s plus two election timeouts. A restarted

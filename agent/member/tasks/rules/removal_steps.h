@@ -1,4 +1,4 @@
-/* When the call that removes our member is made, how long it may take, and when its etcd stops (docs/design.md, Leave).
+/* When the call that removes our member is made, how long it may take, and when its etcd stops (README.md, Leave).
  * Every wait ends at the deadline of the leave request. */
 #pragma once
 

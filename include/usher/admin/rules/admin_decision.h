@@ -1,5 +1,5 @@
 /* Types and checks shared by the admin commands, such as `etcd-usher handover`. A command runs step by step, and
- * decides each step from a fresh poll (docs/design.md, Admin commands). */
+ * decides each step from a fresh poll (agent/admin/rules/README.md, Admin commands). */
 #pragma once
 
 #include "usher/cluster/admin_step.h"

@@ -1,5 +1,6 @@
-/* Decides which sidecar uploads the changes for a continuous backup, and from which revision (docs/design.md,
- * Continuous backup). There is no lock: two shippers write overlapping segments, which is harmless. */
+/* Decides which sidecar uploads the changes for a continuous backup, and from which revision
+ * (agent/backup/rules/README.md, Continuous backup). There is no lock: two shippers write overlapping segments, which
+ * is harmless. */
 #pragma once
 
 #include "usher/cluster/ids.h"

@@ -1,5 +1,6 @@
 /* The snapshots in a backup location, judged from their names alone: which is the newest, and which may be deleted
- * under --snapshot-keep (docs/design.md, Snapshots). A wrong choice would restore the keys of another cluster. */
+ * under --snapshot-keep (agent/backup/rules/README.md, Snapshots). A wrong choice would restore the keys of another
+ * cluster. */
 #pragma once
 
 #include "usher/cluster/set_record.h"

@@ -1,5 +1,5 @@
-/* Which revisions a backup location can restore, and from which files (docs/design.md, Restore to a revision). The
- * names give a first plan. The caller adds what it learns from reading a file, and asks again. Pure. */
+/* Which revisions a backup location can restore, and from which files (agent/backup/rules/README.md, Restore to a
+ * revision). The names give a first plan. The caller adds what it learns from reading a file, and asks again. Pure. */
 #pragma once
 
 #include "usher/backup/rules/snapshot_series.h"

@@ -1,4 +1,5 @@
-/* The parts of a restore that the join loop, the sidecar and `etcd-usher restore` share (docs/design.md, Restore). */
+/* The parts of a restore that the join loop, the sidecar and `etcd-usher restore` share
+ * (agent/member/restore/rules/README.md, Restore). */
 #pragma once
 
 #include "usher/member/restore/rules/restore_sources.h"

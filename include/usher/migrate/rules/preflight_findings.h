@@ -1,5 +1,5 @@
 /* The checks of `etcd-usher preflight`, which reports every obstacle to joining this pod and migrating the cluster to
- * its site (docs/design.md, Admin commands).
+ * its site (agent/admin/rules/README.md, Admin commands).
  *
  * Each check is a table row with a condition, a severity, the effect on the migration, the evidence and a fix.
  * preflight_cluster.c checks the existing cluster; preflight_network.c names, addresses and certificates;

@@ -1,6 +1,7 @@
-/* The join decision: may this pod start, join, replace a member, archive its data or bootstrap (docs/design.md, Join
- * and Permits)? Each call returns the decision of exactly one table row. The caller applies that one decision, observes
- * again and calls again, so no decision relies on facts from before the last change.
+/* The join decision: may this pod start, join, replace a member, archive its data or bootstrap
+ * (agent/member/join/rules/README.md, Join and Permits)? Each call returns the decision of exactly one table row. The
+ * caller applies that one decision, observes again and calls again, so no decision relies on facts from before the last
+ * change.
  *
  * Pure: the same facts give the same decision. Zeroed facts give JOIN_WAIT. */
 #pragma once

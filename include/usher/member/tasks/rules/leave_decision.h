@@ -1,4 +1,4 @@
-/* Decides whether our own member is removed when its pod terminates (docs/design.md, Leave).
+/* Decides whether our own member is removed when its pod terminates (agent/member/tasks/rules/README.md, Leave).
  *
  * A pod that returns with its data gets STAY immediately. While that is unknown, and for a pod that was scaled down,
  * any doubt means WAIT until the deadline, because a member that stops without being removed counts against the
@@ -95,9 +95,9 @@ bool leave_was_last_of_set(const struct cluster_facts *facts);
 enum { LEAVE_LIST_FRESH_MS = 3000, LEADER_MOVES_MAX = 3 };
 
 /* --- the proof --- */
-/* Derives from the Kubernetes API whether our pod and its data will return (docs/design.md, Leave). A partial response
- * proves nothing: 403, a timeout, a malformed reply and a 404 for our own pod all mean "unknown". A missing StatefulSet
- * (404) was uninstalled, which counts as a pause. */
+/* Derives from the Kubernetes API whether our pod and its data will return (agent/member/tasks/rules/README.md, Leave).
+ * A partial response proves nothing: 403, a timeout, a malformed reply and a 404 for our own pod all mean "unknown". A
+ * missing StatefulSet (404) was uninstalled, which counts as a pause. */
 
 /* Returns the proof for our own pod. `our_uid` is its UID: another pod with the same name proves nothing. */
 enum leave_proof leave_prove(const struct pod_facts *pod, const struct stateful_set_facts *set, const char *our_uid);

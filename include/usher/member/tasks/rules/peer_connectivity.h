@@ -1,6 +1,6 @@
 /* Decides whether a member is dead, from the voters' etcd_network_active_peers{Remote=target} over time. One read can
  * prove it alive. To prove it dead, the same voters must report it as disconnected in two reads, 2 to 6 s apart
- * (docs/design.md, Dead members). */
+ * (agent/member/tasks/rules/README.md, Dead members). */
 #pragma once
 
 #include "usher/cluster/cluster_view.h"

@@ -1,4 +1,4 @@
-/* Decides whether our learner may be promoted now (docs/design.md, Promote).
+/* Decides whether our learner may be promoted now (agent/member/tasks/rules/README.md, Promote).
  *
  * It must be in sync: `samples_wanted` times in a row, it has applied within 1 s what the leader had committed. A limit
  * on the lag in entries would starve under heavy writes. The test in etcd (90% of the log index) passes a stopped
@@ -89,7 +89,8 @@ struct promote_decision promote_decide(struct promote_progress *progress, const 
 
 /* --- an unpromoted learner --- */
 /* Decides whether a voter's sidecar promotes a learner of our set whose own sidecar is gone or never existed
- * (docs/design.md, Promote; --orphan-after). Learners of other sets may be intentional, and are left alone. */
+ * (agent/member/tasks/rules/README.md, Promote; --orphan-after). Learners of other sets may be intentional, and are
+ * left alone. */
 
 /* State kept for one such learner between iterations. Zeroed = initial state. */
 struct orphan_watch {

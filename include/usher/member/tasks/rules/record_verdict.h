@@ -1,4 +1,5 @@
-/* Interprets the set record for a running member (docs/design.md, Bootstrap), and detects that member's removal. */
+/* Interprets the set record for a running member (agent/member/join/rules/README.md, Bootstrap), and detects that
+ * member's removal. */
 #pragma once
 
 #include "usher/cluster/set_record.h"
