@@ -411,7 +411,8 @@ const struct command command_table[] = {
      .group = jobs,
      .summary = "download the snapshot that a new cluster bootstraps from",
      .description = "Download the newest snapshot in LOCATION, apply the later changes of a continuous backup, and "
-                    "save the result as FILE. The agent runs this for --restore-from. To get a copy for yourself, use "
+                    "save the result as FILE. The agent runs this for --restore-from, with --scheduled: it then "
+                    "retries a failure every 15 s. To get a copy for yourself, use "
                     "`snapshot --write`.",
      .usage = "[FLAGS] LOCATION FILE",
      .examples = "etcd-usher fetch-snapshot s3://backups/prod backup.db",

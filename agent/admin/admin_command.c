@@ -8,6 +8,7 @@
 #include "usher/admin/admin.h"
 #include "usher/admin/entry_points.h"
 #include "usher/cli/command.h"
+#include "usher/util/footprint.h"
 #include "usher/world/real_world.h"
 
 struct parts {
@@ -69,6 +70,7 @@ static enum usher_exit run_command(const struct command *command, const struct s
     /* The kubectl plugins call `retire`, and hide the line that starts with this phrase. */
     retire.done_prefix = "who was to go is out: ";
     command_harden();
+    footprint_shrink_thread_stacks();
     if (parts != NULL)
         result = run(parts, settings, strcmp(name, "retire") == 0 ? &retire : command->admin, &err);
     free(parts);

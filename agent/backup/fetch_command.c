@@ -11,9 +11,13 @@
 #include "usher/io/job_api.h"
 #include "usher/member/restore/rules/restore_sources.h"
 #include "usher/record/record_json.h"
+#include "usher/util/footprint.h"
 #include "usher/util/json_fields.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/password.h"
+
+/* A missing snapshot or permission may appear later. */
+enum { RETRY_S = 15 };
 
 /* `operand` is the command's second argument. */
 typedef bool location_reader(const struct settings *settings, struct store *store, const char *operand,
@@ -25,12 +29,39 @@ static struct store_limits limits_of(const struct settings *settings)
                                                                       : deadline_never()};
 }
 
+static bool attempt(const struct settings *settings, location_reader *reader, struct usher_error *err)
+{
+    struct store *store = NULL;
+    bool is_done = store_open(settings->operands[0], settings, environ, &store, err) &&
+                   reader(settings, store, settings->operands[1], err);
+
+    store_close(store);
+    return is_done;
+}
+
+/* The result so far is {"failure": MESSAGE} during the pause, and {} during an attempt. */
+static bool pause_after_failure(const struct usher_error *err)
+{
+    if (!json_print_line(stdout, json_pack("{so}", "failure", foreign_text(err->text))) || fflush(stdout) != 0)
+        return false;
+    (void)sleep(RETRY_S);
+    return json_print_line(stdout, json_object()) && fflush(stdout) == 0;
+}
+
+/* With --scheduled, this process retries by itself, because it cannot read a key or credentials from a pipe twice. */
+static bool attempt_until_done(const struct settings *settings, location_reader *reader, struct usher_error *err)
+{
+    while (!attempt(settings, reader, err))
+        if (!settings->is_scheduled || usher_error_is_out_of_memory(err) || !pause_after_failure(err))
+            return false;
+    return true;
+}
+
 static enum usher_exit read_location(const struct command *command, int argc, char *argv[], location_reader *reader)
 {
     enum usher_exit result = USHER_EXIT_FAILED;
     struct settings *settings = command_read_settings(command, argc, argv, &result);
     struct usher_error err = {0};
-    struct store *store = NULL;
     bool is_done;
 
     if (settings == NULL)
@@ -40,9 +71,8 @@ static enum usher_exit read_location(const struct command *command, int argc, ch
         return help_usage_error(command);
     }
     command_harden();
-    is_done = store_open(settings->operands[0], settings, environ, &store, &err) &&
-              reader(settings, store, settings->operands[1], &err);
-    store_close(store);
+    footprint_shrink_thread_stacks();
+    is_done = attempt_until_done(settings, reader, &err);
     free(settings);
     if (is_done)
         return USHER_EXIT_DONE;

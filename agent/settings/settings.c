@@ -456,40 +456,57 @@ static const char *value_of(const struct settings *settings, int *at, char out_v
     return *at + 1 < settings->argument_count ? settings->arguments[++*at] : NULL;
 }
 
-/* The arguments are valid. Reverses their order: the last of repeated flags wins, but the first of such variables. */
-static size_t put_flags(const struct settings *settings, char **variables, char *buffer, size_t buffer_bytes)
-{
-    size_t count = 0;
+/* The variables that precede the inherited ones, and so override them. */
+struct added_variables {
+    char **list;
+    size_t count;
+    char *text; /* the free part of their buffer */
+    size_t text_bytes;
+};
 
+/* Reverses their order: the last of repeated flags wins, but the first of such variables. */
+static void prepend_variable(struct added_variables *added, const char *name, const char *value)
+{
+    size_t bytes = (size_t)snprintf(added->text, added->text_bytes, "%s=%s", name, value) + 1;
+
+    memmove(added->list + 1, added->list, added->count++ * sizeof *added->list);
+    added->list[0] = added->text;
+    added->text += bytes;
+    added->text_bytes -= bytes;
+}
+
+/* The arguments are valid. An empty variable counts as unset, so an empty flag must also hide its other variables. */
+static void put_flags(const struct settings *settings, struct added_variables *added)
+{
     for (int i = 1; i < settings->argument_count; i++) {
+        const char *word = settings->arguments[i];
         char name[64];
         const char *value = value_of(settings, &i, name);
+
         if (value == NULL)
             continue;
-        memmove(variables + 1, variables, count * sizeof *variables);
-        variables[0] = buffer;
-        count++;
-        snprintf(buffer, buffer_bytes, "%s=%s", name, value);
-        buffer_bytes -= strlen(buffer) + 1;
-        buffer += strlen(buffer) + 1;
+        prepend_variable(added, name, value);
+        for (size_t k = 0; value[0] == '\0' && k < 2 && setting_find(word + 2)->variables[k] != NULL; k++)
+            prepend_variable(added, setting_find(word + 2)->variables[k], "");
     }
-    return count;
 }
 
 char **settings_environment(const struct settings *settings, char *const environment[])
 {
-    size_t count, bytes = 1, inherited = 0;
-    char **variables;
+    enum { VARIABLES_A_FLAG = 3, NAME_TEXT_BYTES = 72 };
+    struct added_variables added = {.text_bytes = 1};
+    size_t count, inherited = 0;
 
     while (environment[inherited] != NULL)
         inherited++;
     for (int i = 1; i < settings->argument_count; i++)
-        bytes += strlen(settings->arguments[i]) + sizeof "USHER_=true";
-    count = (size_t)settings->argument_count + inherited + 1;
-    variables = malloc(count * sizeof *variables + bytes);
-    if (variables == NULL)
+        added.text_bytes += strlen(settings->arguments[i]) + VARIABLES_A_FLAG * NAME_TEXT_BYTES;
+    count = VARIABLES_A_FLAG * (size_t)settings->argument_count + inherited + 1;
+    added.list = malloc(count * sizeof *added.list + added.text_bytes);
+    if (added.list == NULL)
         return NULL;
-    count = put_flags(settings, variables, (char *)(variables + count), bytes);
-    memcpy(variables + count, environment, (inherited + 1) * sizeof *variables);
-    return variables;
+    added.text = (char *)(added.list + count);
+    put_flags(settings, &added);
+    memcpy(added.list + added.count, environment, (inherited + 1) * sizeof *added.list);
+    return added.list;
 }

@@ -327,7 +327,7 @@ const struct setting settings_table[] = {
     {"from-volume", {NULL}, SWITCH(from_volume), "false", NULL, FOR_SNAPSHOT | FOR_RESTORE},
     {"check", {NULL}, SWITCH(only_checks), "false", NULL, FOR_SNAPSHOT},
     {"list", {NULL}, SWITCH(only_lists), "false", NULL, FOR_SNAPSHOT},
-    {"scheduled", {NULL}, SWITCH(is_scheduled), "false", NULL, FOR_SNAPSHOT},
+    {"scheduled", {NULL}, SWITCH(is_scheduled), "false", NULL, FOR_SNAPSHOT | FOR_FETCH},
     {"yes", {NULL}, SWITCH(restore.is_confirmed), "false", NULL, FOR_RESTORE | FOR_UNDELETE},
     {"allow-older", {NULL}, SWITCH(restore.allows_older), "false", NULL, FOR_RESTORE},
     {"again", {NULL}, SWITCH(restore.is_again), "false", NULL, FOR_RESTORE},

@@ -26,7 +26,7 @@ static void close_others(void)
 }
 
 static _Noreturn void exec_child(const char *path, char *const argv[], char *const environment[], const int fds[3],
-                                 uint64_t memory_bytes, pid_t parent)
+                                 const struct child_options *options, pid_t parent)
 {
     sigset_t none;
     int input_fd = fds[0] >= 0 ? fds[0] : open("/dev/null", O_RDONLY);
@@ -36,9 +36,10 @@ static _Noreturn void exec_child(const char *path, char *const argv[], char *con
         dup2(fds[2], STDERR_FILENO) < 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent ||
         sigprocmask(SIG_SETMASK, &none, NULL) != 0)
         _exit(NOT_STARTED);
-    close_others();
-    if (memory_bytes > 0) /* this fails only if the inherited limit is lower */
-        (void)setrlimit(RLIMIT_DATA, &(struct rlimit){memory_bytes, memory_bytes});
+    if (!options->keeps_descriptors)
+        close_others();
+    if (options->memory_bytes > 0) /* this fails only if the inherited limit is lower */
+        (void)setrlimit(RLIMIT_DATA, &(struct rlimit){options->memory_bytes, options->memory_bytes});
     (void)setpriority(PRIO_PROCESS, 0, NICENESS); /* etcd has priority */
     execvpe(path, argv, environment);
     _exit(NOT_STARTED);
@@ -66,7 +67,7 @@ bool child_start(struct child *child, const char *path, char *const argv[], char
         exec_child(
             path, argv, environment,
             (const int[]){options->input_fd, options->output_fd >= 0 ? options->output_fd : output[1], errors[1]},
-            options->memory_bytes, parent);
+            options, parent);
     if (pid < 0) {
         usher_error_errno(err, errno, "cannot start a process");
         close_pipe(output);

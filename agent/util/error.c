@@ -93,3 +93,9 @@ bool usher_error_errno(struct usher_error *err, int number, const char *format, 
                    number == EROFS && getenv("INVOCATION_ID") != NULL ? SANDBOX : "");
     return false;
 }
+
+bool usher_error_is_out_of_memory(const struct usher_error *err)
+{
+    return err != NULL &&
+           (strcasestr(err->text, "out of memory") != NULL || strstr(err->text, strerror(ENOMEM)) != NULL);
+}

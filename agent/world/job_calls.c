@@ -23,6 +23,9 @@ enum {
     /* The part of the container's memory that no job may take. It holds the sidecar and the other jobs at their usual
      * sizes (docs/performance.md, Memory). */
     RESERVED_BYTES = 12 * MIB,
+    /* The limit also counts memory that is never touched. A small fold reserves 38 MiB, and uses 6. A lower limit would
+     * fail jobs that fit into the container. */
+    JOB_LEAST_BYTES = 52 * MIB,
 };
 
 struct job_process {
@@ -71,7 +74,7 @@ static uint64_t memory_for_job(void)
         log_failure(LOG_LEVEL_DEBUG, &ignored, "the container's memory limit is unknown");
     if (limit_bytes == UINT64_MAX)
         return 0;
-    return limit_bytes > 2 * RESERVED_BYTES ? limit_bytes - RESERVED_BYTES : limit_bytes / 2;
+    return limit_bytes > JOB_LEAST_BYTES + RESERVED_BYTES ? limit_bytes - RESERVED_BYTES : JOB_LEAST_BYTES;
 #endif
 }
 
@@ -90,6 +93,7 @@ static bool spawn(struct job_process *process, const char *const arguments[], ch
                   int64_t limit_ms, struct usher_error *err)
 {
     const struct child_options options = {.input_fd = process->job->inherits_input ? STDIN_FILENO : -1,
+                                          .keeps_descriptors = process->job->inherits_input,
                                           .output_fd = -1,
                                           .memory_bytes = process->memory_bytes};
     char words[JOB_ARGUMENTS_MAX + 3][PATH_BYTES + 64] = {"etcd-usher"}, *argv[JOB_ARGUMENTS_MAX + 4] = {NULL};
@@ -115,7 +119,7 @@ static bool start(void *self, const struct job *job, const char *const arguments
     if (process == NULL)
         process = add_process(real, job);
     if (process == NULL)
-        return usher_error_set(err, "out of memory");
+        return usher_error_set(err, real->jobs[JOBS_MAX - 1] != NULL ? "too many kinds of jobs" : "out of memory");
     if (!kill_previous(process, err))
         return false;
     environment = settings_environment(real->settings, environ);
@@ -215,6 +219,18 @@ static bool read_last_error(const struct job_process *process, struct usher_erro
     return true;
 }
 
+/* The job's own advice is for another cause. */
+static void advise_more_memory(const struct job_process *process, struct usher_error *err)
+{
+    char cause[ERROR_LINE_BYTES];
+
+    message_quote(&err->message, cause, sizeof cause);
+    usher_error_set(err, "the %s process needs more than %" PRIu64 " MiB of memory", process->job->command,
+                    process->memory_bytes / MIB);
+    usher_error_seen(err, "%s", cause);
+    usher_error_next(err, "raise the agent's memory limit (chart: usher.resources.limits.memory)");
+}
+
 static void describe_failure(const struct job_process *process, struct usher_error *err)
 {
     const struct child *child = &process->child;
@@ -230,11 +246,8 @@ static void describe_failure(const struct job_process *process, struct usher_err
         usher_error_set(err, child->is_terminating ? "the process timed out"
                                                    : "the process exited without an error message");
     }
-    if (process->memory_bytes > 0 && err->message.next_bytes == 0 &&
-        (strcasestr(err->text, "out of memory") != NULL || strcasestr(err->text, "allocate memory") != NULL))
-        usher_error_next(
-            err, "raise the agent's memory limit (chart: usher.resources). It leaves %" PRIu64 " MiB for this process",
-            process->memory_bytes / MIB);
+    if (process->memory_bytes > 0 && usher_error_is_out_of_memory(err))
+        advise_more_memory(process, err);
 }
 
 /* A stalled job has had its time to exit after SIGTERM and SIGKILL. */

@@ -2,6 +2,7 @@
  *   $JOB_FAULT_DIR/hang     opendir() blocks for paths under $JOB_FAULT_PATH, as on an unresponsive NFS mount
  *   $JOB_FAULT_DIR/crash    that call raises SIGSEGV
  *   $JOB_FAULT_DIR/COMMAND  `etcd-usher COMMAND` blocks before main()
+ *   $JOB_FAULT_DIR/leak     `etcd-usher snapshot` allocates nearly all the memory that it may, before main()
  * A process that blocks creates $JOB_FAULT_DIR/blocked. */
 #include <dirent.h>
 #include <fcntl.h>
@@ -62,9 +63,25 @@ DIR *opendir(const char *name)
     return fd >= 0 ? fdopendir(fd) : NULL;
 }
 
+/* Stops by itself if there is no limit, so that the test fails instead of the machine. */
+static void leak(void)
+{
+    enum { BLOCK_BYTES = 1024 * 1024, BLOCKS_MAX = 256, BLOCKS_LEFT = 6 };
+    static void *blocks[BLOCKS_MAX];
+    size_t count = 0;
+
+    while (count < BLOCKS_MAX && (blocks[count] = malloc(BLOCK_BYTES)) != NULL)
+        count++;
+    for (size_t i = 0; i < BLOCKS_LEFT && count > 0; i++)
+        free(blocks[--count]);
+}
+
 /* glibc passes the arguments of main() to a constructor. */
 __attribute__((constructor)) static void start(int argc, char *argv[])
 {
-    if (argc > 1 && strcmp(argv[0], "etcd-usher") == 0)
-        block_during(argv[1]);
+    if (argc < 2 || strcmp(argv[0], "etcd-usher") != 0)
+        return;
+    block_during(argv[1]);
+    if (strcmp(argv[1], "snapshot") == 0 && is_injected("leak"))
+        leak();
 }

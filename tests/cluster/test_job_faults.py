@@ -9,10 +9,11 @@ from pathlib import Path
 
 import pytest
 from bed.bed import USHER, built_tool
-from bed.client import read_keys
+from bed.client import call, read_keys
 from bed.process import wait_until
 from bed.restore import log_of, put
 from bed.waits import assert_eventually
+from s3_server import KEY
 from snapshot_files import snapshot
 from test_continuous_backup import await_backup, changes, children, s3, warnings_of  # noqa: F401 (s3 is a fixture)
 from test_enable_auth import check_auth
@@ -174,6 +175,27 @@ def test_the_fetch_crashes(bed):
     assert_terminates(pod)
 
 
+def test_credentials_from_a_pipe_serve_a_second_attempt(bed, s3):  # noqa: F811
+    source = bed.pod("etcd-0", "source", leave="never").start_and_wait()
+    put(source, "saved")
+    environment = s3.env(KEY)
+    reader, writer = os.pipe()
+    with open(writer, "w") as pipe:
+        pipe.write(f"[default]\naws_access_key_id={environment.pop('AWS_ACCESS_KEY_ID')}\n"
+                   f"aws_secret_access_key={environment.pop('AWS_SECRET_ACCESS_KEY')}\n")
+    pod = bed.pod("etcd-0", leave="never", restore_from="s3://backups/etcd", s3_credentials="-")
+    pod.env_extra |= environment
+    pod.wrap = ["sh", "-c", f'exec "$@" </proc/{os.getpid()}/fd/{reader}', "sh"]
+    pod.new_life()
+    pod.start_sidecar("--with-init")
+    wait_until(lambda: log_of(pod, "no-snapshot"), pod.sidecar.tail)
+    os.close(reader)
+    pod.wrap = []
+
+    subprocess.run([USHER, "snapshot", "s3://backups/etcd", f"--endpoints=http://{source.client}"], env=s3.env(), check=True, timeout=60)
+    assert_restores(pod)
+
+
 # --- Shipping ---
 def start_shipping(bed):
     pod = bed.pod("etcd-0", leave="never")
@@ -212,20 +234,39 @@ def test_the_shipper_crashes(bed):
 
 # --- Memory ---
 def test_a_job_that_exceeds_its_memory_fails_alone(bed, s3):  # noqa: F811
-    """A limit of 16 MiB leaves the job 8 MiB, and one part of an upload needs that much."""
+    """The leak leaves the job 6 MiB, and one part of an upload needs 8."""
     pod = bed.pod("etcd-0", leave="never")
     pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "6h", "USHER_SNAPSHOT_TO": "s3://backups/etcd", "USHER_SNAPSHOT_COMPRESS": "true", **s3.env()}
-    limit_memory(pod, 16)
+    limit_memory(pod, 64)
+    faults = Faults(pod, "leak")
     pod.start_and_wait()
     failure = wait_until(lambda: log_of(pod, "schedule-failed"), pod.sidecar.tail)[0]
-    assert "out of memory" in failure["seen"], failure
+    assert "out of memory" in failure["seen"] and "usher.resources" in failure["next"], failure
     assert_loop_runs(pod)
     assert pod.probe()[0] == 200 and not s3.objects["backups"]
 
     assert_terminates(pod)
-    limit_memory(pod, 64)
+    faults.remove("leak")
     pod.start_sidecar()
     wait_until(lambda: s3.objects["backups"], pod.sidecar.tail)
+
+
+def test_a_lack_of_memory_is_not_taken_for_a_gap_in_the_backup(bed):
+    """The advice for a gap is to give up the later changes."""
+    pod = start_shipping(bed)
+    revision = int(call(pod.client, "/v3/kv/put", {"key": "bGFyZ2U=", "value": "eHh4" * 470_000}, timeout=20)["header"]["revision"])
+    await_backup([pod], revision)
+    pod.kill()
+    outcomes = set()
+    for kibibytes in range(24 * 1024, 52 * 1024, 512):
+        result = subprocess.run(["prlimit", f"--data={kibibytes * 1024}", USHER, "fetch-snapshot", f"file:{backups(bed)}", bed.folder / "copy.db"],
+                                env={}, capture_output=True, text=True, timeout=60)
+        outcomes.add(result.returncode)
+        if result.returncode == 0:
+            assert f"restoring revision {revision}," in result.stderr
+            break
+        assert "memory" in result.stderr and "gap" not in result.stderr and "--to-revision" not in result.stderr, result.stderr
+    assert outcomes == {0, 1}
 
 
 # --- Authentication and users ---

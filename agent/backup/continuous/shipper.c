@@ -213,10 +213,10 @@ static bool parse_start(const struct settings *settings, struct shipper *shipper
 {
     char *end = NULL;
 
-    if (settings->snapshot_changes_ms == 0)
-        return usher_error_set(err, "--snapshot-changes is missing: the interval between uploads");
     if (settings->operand_count != 3)
         return usher_error_set(err, "expected the arguments LOCATION CLUSTER_ID REVISION");
+    if (settings->snapshot_changes_ms == 0)
+        return usher_error_set(err, "--snapshot-changes is missing: the interval between uploads");
     if (!id_from_hex(settings->operands[1], &shipper->cluster.value) || !cluster_id_is_known(shipper->cluster))
         return usher_error_set(err, "CLUSTER_ID: expected a hexadecimal ID, as `etcd-usher status` shows it");
     shipper->shipped = shipper->received = strtoull(settings->operands[2], &end, 10);
@@ -231,8 +231,10 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     struct shipper *shipper = calloc(1, sizeof *shipper);
     bool is_done = false;
 
-    if (shipper == NULL)
+    if (shipper == NULL) {
+        usher_error_set(err, "out of memory");
         return USHER_EXIT_FAILED;
+    }
     if (!parse_start(settings, shipper, err)) {
         free(shipper);
         return USHER_EXIT_USAGE;

@@ -111,7 +111,7 @@ static bool find_base(struct backup *backup, struct usher_error *err)
             break;
         if (backup_read_snapshot(backup, plan.base, err))
             continue;
-        reason = backup->request.store->result.reason;
+        reason = usher_error_is_out_of_memory(err) ? REASON_UNKNOWN : backup->request.store->result.reason;
         if (reason == REASON_STORE_INCOMPLETE || reason == REASON_STORE_DAMAGED || reason == REASON_STORE_UNSUPPORTED)
             backup_advise_earlier(backup, plan.base, err);
         return false;

@@ -314,7 +314,7 @@ bool backup_read_segment(struct backup *backup, struct timeline_segment *segment
         return true;
     if (reading.has_parser_failed && !reading.has_sink_failed)
         usher_error_wrap(err, "%s/%s", folder, file);
-    if (is_fault_of_file(&reading, store->result.reason)) {
+    if (is_fault_of_file(&reading, store->result.reason) && !usher_error_is_out_of_memory(err)) {
         segment->is_unreadable = true;
         backup->unreadable_count++;
         message_quote(&err->message, backup->result.skipped, sizeof backup->result.skipped);

@@ -139,6 +139,10 @@ static enum unpack_step unpack_inflate(struct unpack *unpack, struct usher_error
         result = inflate(stream, Z_NO_FLUSH);
         unpack->at += available - stream->avail_in;
         unpack->member.packed_bytes += available - stream->avail_in;
+        if (result == Z_MEM_ERROR) {
+            usher_error_set(err, "out of memory");
+            return STEP_FAILED;
+        }
         if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR) {
             unpack_corrupt(unpack, stream->msg != NULL ? stream->msg : zError(result), err);
             return STEP_FAILED;

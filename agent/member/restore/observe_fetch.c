@@ -4,8 +4,9 @@
 #include <unistd.h>
 
 #include "usher/member/restore/restore.h"
+#include "usher/util/json_fields.h"
 
-/* A missing snapshot or permission may appear later. */
+/* The job retries most failures itself. This is for one after which it has exited. */
 enum { AGAIN_MS = 15 * 1000 };
 
 /* --decryption-key and --s3-credentials may name standard input. */
@@ -25,7 +26,7 @@ static void note_failure(struct fetch_watch *fetch, const struct message *messag
 static bool start(struct usher *usher, const char *path, int64_t now_ms)
 {
     const struct world *world = usher->world;
-    const char *const arguments[] = {usher->settings->restore_from, path, NULL};
+    const char *const arguments[] = {usher->settings->restore_from, path, "--scheduled", NULL};
     struct usher_error err = {0};
 
     usher->observed.fetch.began_at_ms = now_ms;
@@ -41,16 +42,20 @@ enum restore_state observe_fetch(struct usher *usher, const char *path)
     struct observe_state *observed = &usher->observed;
     int64_t now_ms = world_now_ms(world);
     struct usher_error err = {0};
-    const struct json_t *unused;
-    enum job_state state = world->jobs.poll(world->self, &fetch_job, &unused, &err);
+    const json_t *result;
+    enum job_state state = world->jobs.poll(world->self, &fetch_job, &result, &err);
+    const char *retried_failure = state == JOB_RUNNING ? json_get_text(result, "failure") : NULL;
 
-    if (state == JOB_FAILED)
+    if (retried_failure != NULL)
+        message_parse_line(&err.message, retried_failure);
+    if (state == JOB_FAILED || retried_failure != NULL)
         note_failure(&observed->fetch, &err.message, now_ms);
     if (state != JOB_RUNNING && access(path, F_OK) == 0)
         return RESTORE_READY;
     if (usher->is_sidecar && !usher->settings->with_init) /* `init` fetches it */
         return RESTORE_UNKNOWN;
-    if (state != JOB_RUNNING && (now_ms < observed->fetch.again_at_ms || !start(usher, path, now_ms))) {
+    if (retried_failure != NULL ||
+        (state != JOB_RUNNING && (now_ms < observed->fetch.again_at_ms || !start(usher, path, now_ms)))) {
         snprintf(observed->restore_status, sizeof observed->restore_status, "%s", observed->fetch.problem);
         return RESTORE_FAILED;
     }

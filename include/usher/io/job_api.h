@@ -1,5 +1,6 @@
 /* Jobs: commands of this program that `init` and the sidecar run as child processes. All work that can hang, crash or
- * need much memory is a job, so that it cannot stop the loop or the probes. No function here waits for a job.
+ * need much memory is a job, so that it cannot stop the loop or the probes. No function here waits for a job to
+ * finish. For an example, see agent/users/auth_task.c.
  *
  * A job gets its parent's settings in the environment. Every job reports in the same way:
  *   - Each JSON object on standard output, one to a line, is its result so far. The last one counts.
@@ -23,7 +24,7 @@ struct job {
     const char *command;
     const char *log_label; /* precedes its lines in the parent's log; NULL = nothing */
     int64_t stall_ms;      /* it fails after this long without a progress line; 0 = it prints none */
-    bool inherits_input;   /* it may read the parent's standard input */
+    bool inherits_input;   /* it may read the parent's standard input, and a path such as /dev/fd/63 */
 };
 
 enum job_state {
@@ -34,12 +35,13 @@ enum job_state {
 };
 
 struct job_api {
-    /* Starts the job, and kills an earlier one of its kind. `arguments` ends with NULL. The job fails after `limit_ms`,
-     * unless that is 0. */
+    /* Starts the job, and kills an earlier one of its kind. `arguments` ends with NULL. The job gets `limit_ms` as its
+     * --timeout, and SIGTERM 5 s after that; 0 = no limit. Fails within 200 ms if the earlier one cannot be killed. */
     USHER_MUST_CHECK bool (*start)(void *self, const struct job *job, const char *const arguments[], int64_t limit_ms,
                                    struct usher_error *err);
     /* Sets *out_result to the result so far, or to NULL. That stays valid until the next call of any function here.
-     * DONE and FAILED are returned once. FAILED sets err, and is returned even if a stalled job cannot be killed. */
+     * DONE and FAILED are returned once. FAILED sets err, and is returned even if a stalled job cannot be killed. Any
+     * other job that cannot be killed stays RUNNING. */
     enum job_state (*poll)(void *self, const struct job *job, const struct json_t **out_result,
                            struct usher_error *err);
     /* Asks the job to exit. A later poll reports its end. */

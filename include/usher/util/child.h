@@ -1,5 +1,5 @@
 /* Runs a child process and captures its output. The child is terminated when the thread that started it exits, and
- * inherits no other file descriptors. Only the last three functions block. */
+ * by default inherits no other file descriptors. Only the last three functions block. */
 #pragma once
 
 #include <sys/types.h>
@@ -28,9 +28,10 @@ struct child {
 };
 
 struct child_options {
-    int input_fd;          /* the caller's descriptor for standard input; -1 = /dev/null */
-    int output_fd;         /* likewise for standard output; -1 = `child->output` */
-    uint64_t memory_bytes; /* the limit of its heap and other private memory (RLIMIT_DATA); 0 = the caller's */
+    int input_fd;           /* the caller's descriptor for standard input; -1 = /dev/null */
+    int output_fd;          /* likewise for standard output; -1 = `child->output` */
+    bool keeps_descriptors; /* it inherits all that are not close-on-exec */
+    uint64_t memory_bytes;  /* the limit of its heap and other private memory (RLIMIT_DATA); 0 = the caller's */
 };
 
 /* Starts `path` at low priority, searching PATH if it has no slash. The argument and environment arrays end with NULL.

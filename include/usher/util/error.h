@@ -42,3 +42,7 @@ bool usher_error_exit(struct usher_error *err, enum usher_exit exit);
 bool usher_error_wrap(struct usher_error *err, const char *format, ...) USHER_PRINTF(2, 3);
 /* As usher_error_set, with ": strerror(number)" after it. */
 bool usher_error_errno(struct usher_error *err, int number, const char *format, ...) USHER_PRINTF(3, 4);
+
+/* True if the error says that an allocation failed, in our words, libcurl's or libc's. That says nothing about the data
+ * that was being read. */
+bool usher_error_is_out_of_memory(const struct usher_error *err);

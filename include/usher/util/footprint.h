@@ -7,3 +7,6 @@
 void footprint_tune_heap(void);
 /* Returns the heap's free pages to the kernel. */
 void footprint_trim_heap(void);
+/* Gives threads a small stack by default. libcurl starts one for each lookup, and the usual 8 MiB would count towards a
+ * job's memory limit. */
+void footprint_shrink_thread_stacks(void);

@@ -75,8 +75,12 @@ static void no_bootstrap_without_the_snapshot(void **state)
 {
     (void)state;
     assert_waits(REASON_SNAPSHOT_COMES, "fetching the snapshot from file:/backup.db");
-    assert_string_equal(fake.job.command_line,
-                        scratch_path("fetch-snapshot file:/backup.db %s/" RESTORE_SNAPSHOT, fake.settings.data_dir));
+    assert_string_equal(
+        fake.job.command_line,
+        scratch_path("fetch-snapshot file:/backup.db %s/" RESTORE_SNAPSHOT " --scheduled", fake.settings.data_dir));
+    snprintf(fake.job.result, sizeof fake.job.result, "{\"failure\": \"the folder is empty\"}");
+    assert_waits(REASON_NO_SNAPSHOT, "the folder is empty");
+    snprintf(fake.job.result, sizeof fake.job.result, "{}");
     assert_waits(REASON_SNAPSHOT_COMES, "fetching the snapshot");
 
     fake.job.state = JOB_FAILED;

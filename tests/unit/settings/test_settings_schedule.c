@@ -100,6 +100,23 @@ static void flags_become_variables(void **state)
     free(variables);
 }
 
+static void an_empty_flag_hides_its_variables_from_a_child(void **state)
+{
+    char *arguments[] = {(char *)"sidecar", (char *)"--user=", NULL};
+    char *const environment[] = {(char *)"ETCDCTL_USER=root", NULL};
+    char **variables;
+
+    (void)state;
+    settings = calloc(1, sizeof *settings);
+    assert_non_null(settings);
+    settings->argument_count = 2;
+    settings->arguments = arguments;
+    variables = settings_environment(settings, environment);
+    assert_non_null(variables);
+    assert_string_equal(find(variables, "ETCDCTL_USER"), "");
+    free(variables);
+}
+
 static int tear_down(void **state)
 {
     (void)state;
@@ -111,6 +128,7 @@ static int tear_down(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(an_empty_flag_hides_its_variables_from_a_child, tear_down),
         cmocka_unit_test_teardown(interval_and_location_are_validated, tear_down),
         cmocka_unit_test_teardown(flags_become_variables, tear_down),
     };
