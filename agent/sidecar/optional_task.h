@@ -1,4 +1,5 @@
-/* Runs a task that is not part of the membership core, so that it can neither fail /readyz nor hold up the core.
+/* Runs a task that is not part of the membership core, so that its calls cannot fail /readyz, and delay the core only
+ * briefly.
  *
  * The task gets one deadline for all its calls, and each call a shorter one. /readyz needs a linearizable read from the
  * last 2.5 s. If a call could outlast that read, the loop first makes and publishes a new one. So a task with several

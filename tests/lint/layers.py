@@ -155,6 +155,15 @@ def check_destructive() -> list[str]:
     return problems
 
 
+def check_cited_files() -> list[str]:
+    """An overview or a comment names a source by the end of its path."""
+    known = ["/" + path for path in sources() + glob.glob("tests/**/*.[ch]", recursive=True)]
+    texts = {path: text_of(path) for path in glob.glob("agent/**/*.md", recursive=True) + [AUDIT, "docs/architecture.md"]}
+    texts |= {path: " ".join(re.findall(r"/\*.*?\*/", text_of(path), re.S)) for path in sources()}
+    return [f"{path}: there is no {name}" for path, text in texts.items() for name in re.findall(r"(?<![\w*/.-])((?:\w+/)*\w+\.[ch])\b", text)
+            if not any(file.endswith("/" + name) for file in known)]
+
+
 def pure_files() -> list[str]:
     return [path for path in sources() if matches(path, PURE)]
 
@@ -168,7 +177,8 @@ def main() -> int:
     if sys.argv[1] == "pure-files":
         print("\n".join(pure_files()))
         return 0
-    rules = {"layers": check_layers, "purity": check_purity, "optional-tasks": check_optional_tasks, "destructive": check_destructive}
+    rules = {"layers": check_layers, "purity": check_purity, "optional-tasks": check_optional_tasks, "destructive": check_destructive,
+             "cited-files": check_cited_files}
     problems = rules[sys.argv[1]]()
     print("\n".join(problems))
     return 1 if problems else 0

@@ -33,24 +33,24 @@ struct shipping_status {
 
 /* Each field is written by the task that its comment names. */
 struct task_status {
-    struct other_cluster other_cluster; /* split_brain.c */
-    struct archive_usage archives;      /* archives.c */
-    enum tri volume_is_writable;        /* volume.c */
-    struct disk_report disk;            /* disk.c */
-    struct alarm_list alarms;           /* alarms.c: including those that name no current member */
-    enum tri auth_is_enabled;           /* auth.c: checked only with --user */
+    struct other_cluster other_cluster; /* split_brain_task.c */
+    struct archive_usage archives;      /* archives_task.c */
+    enum tri volume_is_writable;        /* volume_task.c */
+    struct disk_report disk;            /* disk_task.c */
+    struct alarm_list alarms;           /* alarms_task.c: including those that name no current member */
+    enum tri auth_is_enabled;           /* auth_task.c: checked only with --user */
     struct pod_termination end;         /* leave.c: our pod's termination, for the members of other sets */
-    struct last_data last_data;         /* last_data.c: zeroed unless the quorum has been lost for a while */
+    struct last_data last_data;         /* last_data_task.c: zeroed unless the quorum has been lost for a while */
 
-    /* -- certificates.c -- */
+    /* -- certificates_task.c -- */
     int64_t certificate_until_s;            /* earliest known expiry, in Unix seconds; 0 = unknown */
     bool certificate_is_due;                /* valid if an expiry is known */
     enum tri peer_certificate_is_untrusted; /* unknown until it was checked against the CAs that etcd loaded */
 
-    /* -- snapshot.c -- */
+    /* -- snapshot_task.c -- */
     struct taken_snapshot last_snapshot; /* the newest known successful one, by any member */
     bool is_taking_snapshot;
     bool snapshot_is_late; /* the last one is older than twice the interval */
 
-    struct shipping_status changes; /* shipping.c */
+    struct shipping_status changes; /* shipping_task.c */
 };

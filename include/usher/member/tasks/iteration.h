@@ -72,7 +72,7 @@ struct iteration {
     enum plan_state plan;
     bool plan_bootstraps; /* the plan says `new`, and the launcher runs it only once */
 
-    bool snapshot_is_requested; /* by shipping.c */
+    bool snapshot_is_requested; /* by shipping_task.c */
     bool is_prompted; /* Since the last iteration, another agent or a command has asked us to read the set record. */
 
     /* -- requests to leave or stop -- */

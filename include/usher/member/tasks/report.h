@@ -22,15 +22,15 @@ struct report {
     enum reason peer_url_problem; /* why our new peer URLs are unusable (a typo, for example); UNKNOWN = no problem */
     bool has_moved;               /* there is no quorum, and the other members still use our former peer URLs */
 
-    /* -- split_brain.c -- */
+    /* -- split_brain_task.c -- */
     const struct survey *survey; /* the last periodic one (member/survey.h), whose addresses are stale; NULL = none */
     int64_t survey_at_ms;
 
     /* -- clusters.c -- */
     bool may_bootstrap_again; /* --bootstrap=once: only its volume prevents our member from bootstrapping again */
 
-    bool may_have_inherited_alarms;         /* inherited_alarms.c: our member bootstrapped, and must not be ready yet */
-    const struct member_disks *other_disks; /* disk.c: as their agents report them; NULL = none */
+    bool may_have_inherited_alarms; /* inherited_alarms_task.c: our member bootstrapped, and must not be ready yet */
+    const struct member_disks *other_disks; /* disk_task.c: as their agents report them; NULL = none */
     enum reason leave;                      /* leave.c: reason of the last leave decision */
 
     /* -- warnings, borrowed from the tasks: each is empty or NULL unless its condition holds -- */

@@ -48,7 +48,7 @@ struct cluster_facts iteration_poll_all(const struct iteration *iteration);
 void iteration_change_state(const struct iteration *iteration, enum member_state_change change);
 /* Returns what the tasks reported after the last iteration. It may describe the previous cluster. */
 const struct task_status *iteration_last_status(const struct iteration *iteration);
-/* Makes snapshot.c take a snapshot of this member outside the schedule, until the request is withdrawn. */
+/* Makes snapshot_task.c take a snapshot of this member outside the schedule, until the request is withdrawn. */
 void iteration_request_snapshot(const struct iteration *iteration, bool is_requested);
 
 /* -- the set record -- */
