@@ -161,28 +161,28 @@ static void poll_shipper(struct shipping_memory *memory, const struct iteration 
 {
     const struct world *world = iteration->usher->world;
     struct shipper_facts *shipper = &memory->facts.shipper;
-    struct shipper_report report;
+    struct shipper_report reported;
     struct usher_error err = {0};
     const json_t *result;
     enum job_state state = world->jobs.poll(world->self, &ship_job, &result, &err);
     bool has_uploaded, has_failed;
 
-    shipper_report_read(result, &report);
-    has_uploaded = report.shipped > shipper->position;
-    has_failed = state == JOB_FAILED || (state == JOB_RUNNING && report.failures > memory->reported_failures);
-    memory->reported_failures = report.failures;
+    shipper_report_read(result, &reported);
+    has_uploaded = reported.shipped > shipper->position;
+    has_failed = state == JOB_FAILED || (state == JOB_RUNNING && reported.failures > memory->reported_failures);
+    memory->reported_failures = reported.failures;
     if (has_uploaded) {
-        shipper->position = report.shipped;
-        merge(memory, (struct shipping_progress){.from = memory->started_after, .shipped = report.shipped});
+        shipper->position = reported.shipped;
+        merge(memory, (struct shipping_progress){.from = memory->started_after, .shipped = reported.shipped});
     }
     if (has_uploaded || has_failed || (memory->facts.revision > 0 && memory->facts.revision <= shipper->position))
         memory->active_at_ms = now_ms;
-    if (state == JOB_FAILED && report.has_gap) {
+    if (state == JOB_FAILED && reported.has_gap) {
         memory->facts.unwatchable = shipper->position;
         log_message(LOG_LEVEL_INFO, NULL, &err.message);
     } else if (has_failed && !memory->is_stopping) {
         shipper->is_failing = true;
-        note_failure(memory, iteration, state == JOB_FAILED ? &err.message : &report.failure);
+        note_failure(memory, iteration, state == JOB_FAILED ? &err.message : &reported.failure);
     }
     shipper->is_running = state == JOB_RUNNING;
     shipper->stuck_ms = now_ms - memory->active_at_ms;

@@ -419,13 +419,13 @@ static bool is_other_protocol(const struct http_reply *reply)
 static bool was_not_waited_for(const struct probe *probe, const struct http_reply *reply)
 {
     const struct poll_state *poll = probe->poll;
-    bool is_own = poll->request->includes_own && probe == &poll->probes[0];
+    bool is_local = poll->request->includes_own && probe == &poll->probes[0];
 
     if (reply->was_refused || reply->name_not_found)
         return false;
     return reply->was_cut_short ||
            (poll->ended_early && deadline_left_ms(poll->deadline) > 0 &&
-            (reply->took_ms < 1000 || (!is_own && member_id_is_known(probe->endpoint->member))));
+            (reply->took_ms < 1000 || (!is_local && member_id_is_known(probe->endpoint->member))));
 }
 
 static enum reach reach_of(const struct probe *probe, const struct http_reply *reply)

@@ -9,6 +9,8 @@
  * It exits with its parent, and on SIGTERM. SIGKILL follows after 5 s. */
 #pragma once
 
+#include <stdint.h>
+
 #include "usher/util/error.h"
 
 struct json_t;
