@@ -50,7 +50,8 @@ class Backups:
     def check(self, site, revision):
         """The location can be restored up to `revision`, and has only encrypted objects."""
         reported = self.wait_until_uploaded(site, revision)
-        result = json.loads(site.run(f"kubectl usher snapshot verify --decryption-key {self.key_file} -o json").splitlines()[-1])
+        said = site.run(f"kubectl usher snapshot verify --decryption-key {self.key_file} -o json")
+        result = json.loads(next(line for line in said.splitlines() if line.startswith("{")))  # the other lines are standard error
         assert result["restorable_revision"] >= reported, f"the agents report revision {reported}, but the location has {result}"
         plain = [name for name, content in self.objects().items() if not content.startswith(AGE_HEADER)]
         assert not plain, f"these backups are not encrypted: {plain}"
