@@ -71,7 +71,7 @@ spec:
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: '{{ .Release.Name }}-etcd'}
+metadata: {name: '{{ .Release.Name }}-etcd', annotations: {{ .Values.serviceAccount.annotations | default dict | toJson }}}
 automountServiceAccountToken: {{ .Values.serviceAccount.automountServiceAccountToken }}
 {{- end }}
 ---

@@ -5,8 +5,10 @@ env:
   - {name: USHER_PLAN_DIR, value: /tmp}
   - {name: USHER_LEAVE_TIMEOUT, value: 20s}
 podManagementPolicy: Parallel
+# The ServiceAccount outlives the drop-in, because the agents need the API while their pods terminate.
 serviceAccount:
   create: true
+  annotations: {helm.sh/resource-policy: keep}
   automountServiceAccountToken: true
 
 customStartupProbe:

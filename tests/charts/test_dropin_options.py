@@ -1,0 +1,33 @@
+"""The drop-ins with a user's own options: the rendering is correct, or it is refused with the cause and the next step."""
+import pytest
+import yaml
+
+import charts
+from test_dropins import NAMESPACE, RELEASE, chart_of, filled
+
+
+def values_of(dropin):
+    return yaml.safe_load(filled(dropin, "values.yaml"))
+
+
+@pytest.fixture
+def helm(tmp_path):
+    """Runs `helm template` on the drop-in's chart with one values file for each argument, in order."""
+    def run(dropin, *values, flags=()):
+        files = []
+        for number, content in enumerate(values):
+            files.append(tmp_path / f"values-{number}.yaml")
+            files[-1].write_text(yaml.safe_dump(content))
+        return charts.helm("template", RELEASE, chart_of(dropin, tmp_path), "--namespace", NAMESPACE, *flags, *(f"--values={file}" for file in files))
+    return run
+
+
+def accepted(done):
+    assert done.returncode == 0, done.stderr
+    return charts.objects_in(done.stdout)
+
+
+def test_groundhog2k_keeps_its_service_account(helm):
+    found = accepted(helm("groundhog2k", {"serviceAccount": {"annotations": {"team": "db"}}}, values_of("groundhog2k")))
+    account = charts.only(found, "ServiceAccount", charts.pod_of(found)["serviceAccountName"])
+    assert account["metadata"]["annotations"] == {"helm.sh/resource-policy": "keep", "team": "db"}
