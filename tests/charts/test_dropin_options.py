@@ -3,7 +3,7 @@ import pytest
 import yaml
 
 import charts
-from test_dropins import NAMESPACE, RELEASE, chart_of, filled
+from test_dropins import BITNAMI, NAMESPACE, RELEASE, chart_of, filled
 
 
 def values_of(dropin):
@@ -31,3 +31,10 @@ def test_groundhog2k_keeps_its_service_account(helm):
     found = accepted(helm("groundhog2k", {"serviceAccount": {"annotations": {"team": "db"}}}, values_of("groundhog2k")))
     account = charts.only(found, "ServiceAccount", charts.pod_of(found)["serviceAccountName"])
     assert account["metadata"]["annotations"] == {"helm.sh/resource-policy": "keep", "team": "db"}
+
+
+@pytest.mark.parametrize("dropin", [*BITNAMI, "groundhog2k"])
+@pytest.mark.parametrize("own, policy", [({}, "Parallel"), ({"podManagementPolicy": "OrderedReady"}, "OrderedReady")])
+def test_pod_management_policy_is_unchanged(helm, dropin, own, policy):
+    found = accepted(helm(dropin, own, values_of(dropin)))
+    assert charts.only(found, "StatefulSet")["spec"]["podManagementPolicy"] == policy

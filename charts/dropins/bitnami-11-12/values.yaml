@@ -16,7 +16,6 @@ lifecycleHooks:
     exec:
       command: [/usher/etcd-usher-exec, leave]
 terminationGracePeriodSeconds: 300
-podManagementPolicy: Parallel
 
 # The agent provides the readiness probe. The chart's own probes need a quorum, and would kill learners.
 livenessProbe: {enabled: false}

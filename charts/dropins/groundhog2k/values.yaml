@@ -4,7 +4,6 @@ args: [/tmp/etcd-usher-exec, --leave-first, --, /usr/local/bin/etcd]
 env:
   - {name: USHER_PLAN_DIR, value: /tmp}
   - {name: USHER_LEAVE_TIMEOUT, value: 20s}
-podManagementPolicy: Parallel
 # The ServiceAccount outlives the drop-in, because the agents need the API while their pods terminate.
 serviceAccount:
   create: true
