@@ -38,3 +38,18 @@ def test_groundhog2k_keeps_its_service_account(helm):
 def test_pod_management_policy_is_unchanged(helm, dropin, own, policy):
     found = accepted(helm(dropin, own, values_of(dropin)))
     assert charts.only(found, "StatefulSet")["spec"]["podManagementPolicy"] == policy
+
+
+@pytest.mark.parametrize("dropin", BITNAMI)
+@pytest.mark.parametrize("rbac, user, secret", [
+    ({}, "root", "db-etcd"),
+    ({"existingSecret": "mine"}, "root", "mine"),
+    ({"create": False, "existingSecret": "mine"}, "root", "mine"),
+    ({"create": False, "enabled": True}, "root", "db-etcd"),
+    ({"create": False}, "", "db-etcd"),
+])
+def test_bitnami_authentication_needs_no_edit(helm, dropin, rbac, user, secret):
+    agent = charts.containers_of(charts.pod_of(accepted(helm(dropin, {"auth": {"rbac": rbac}}, values_of(dropin)))))["usher"]
+    assert charts.env_of(agent)["USHER_USER"] == user
+    password = next(entry for entry in agent["env"] if entry["name"] == "ETCDCTL_PASSWORD")
+    assert password["valueFrom"] == {"secretKeyRef": {"name": secret, "key": "etcd-root-password", "optional": True}}

@@ -115,7 +115,7 @@ def settings_of_usher(pod, name):
     for entry in charts.containers_of(pod)["usher"]["env"]:
         value = entry.get("value")
         assert value is None or set(re.findall(r"\$\((\w+)\)", value)) <= set(known), f"{entry['name']} uses what stands below it"
-        known[entry["name"]] = charts.expand(value, known) if value is not None else fields[entry["valueFrom"]["fieldRef"]["fieldPath"]]
+        known[entry["name"]] = charts.expand(value, known) if value is not None else "?" if "secretKeyRef" in entry["valueFrom"] else fields[entry["valueFrom"]["fieldRef"]["fieldPath"]]
     return known
 
 
@@ -410,7 +410,7 @@ def test_bitnami_takes_the_others(dropin, version, tmp_path):
 def test_bitnami_lines_for_tls_and_a_password(dropin, tmp_path):
     """What stands as comments in the values, taken: the files and the secret are those that the chart gives etcd."""
     taken, count = re.subn(r"(?m)^( +)# ((?:- |  )[^\n]*(?:\{name: (?:USHER_|etcd-client)|name: ETCDCTL_|valueFrom: ))", r"\1\2", filled(dropin, "values.yaml"))
-    assert count == 7
+    assert count == 4
     (tmp_path / "values.yaml").write_text(taken)
     chart = real_chart(dropin) or shapes.write_chart(tmp_path / "chart", dropin)
     words = "auth.client.secureTransport=true,auth.client.existingSecret=certs,auth.client.certFilename=tls.crt,auth.client.certKeyFilename=tls.key"

@@ -90,10 +90,11 @@ initContainers:
       # - {name: USHER_CACERT, value: '/opt/bitnami/etcd/certs/client/{{ .Values.auth.client.caFilename | default "ca.crt" }}'}
       # - {name: USHER_CERT, value: '/opt/bitnami/etcd/certs/client/{{ .Values.auth.client.certFilename }}'}
       # - {name: USHER_KEY, value: '/opt/bitnami/etcd/certs/client/{{ .Values.auth.client.certKeyFilename }}'}
-      # If authentication is enabled in etcd (the chart's scripts enable it by default):
-      # - {name: USHER_USER, value: root}
-      # - name: ETCDCTL_PASSWORD
-      #   valueFrom: {secretKeyRef: {name: '{{ include "etcd.secretName" . }}', key: '{{ include "etcd.secretPasswordKey" . }}'}}
+      # The agent logs in as root if the chart has a root password. Otherwise, the user is empty and the Secret need not exist.
+      - name: USHER_USER
+        value: '{{ if or .Values.auth.rbac.create .Values.auth.rbac.enabled .Values.auth.rbac.existingSecret }}root{{ end }}'
+      - name: ETCDCTL_PASSWORD
+        valueFrom: {secretKeyRef: {name: '{{ include "etcd.secretName" . }}', key: '{{ include "etcd.secretPasswordKey" . }}', optional: true}}
     ports:
       - {name: usher, containerPort: 2383, protocol: TCP}
     startupProbe: {httpGet: {path: /startupz, port: 2383}, periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 2592000}
