@@ -51,7 +51,7 @@ spec:
       containers:
         - name: etcd
           image: docker.io/bitnami/etcd:{{ .Values.image.tag }}
-          securityContext: {runAsUser: 1001, runAsGroup: 1001, runAsNonRoot: true, privileged: false, readOnlyRootFilesystem: true,
+          securityContext: {runAsUser: {{ int64 .Values.containerSecurityContext.runAsUser }}, runAsGroup: 1001, runAsNonRoot: true, privileged: false, readOnlyRootFilesystem: true,
             allowPrivilegeEscalation: false, seLinuxOptions: {}, capabilities: {drop: [ALL]}, seccompProfile: {type: RuntimeDefault}}
           {{- with .Values.command }}
           command: {{- include "common.tplvalues.render" (dict "value" . "context" $) | nindent 12 }}
@@ -172,6 +172,9 @@ podManagementPolicy: Parallel
 containerPorts: {client: 2379, peer: 2380}
 service: {ports: {client: 2379, peer: 2380}}
 persistence: {enabled: true}
+podSecurityContext: {enabled: true}
+containerSecurityContext: {enabled: true, runAsUser: 1001}
+usePasswordFiles: true
 volumePermissions: {enabled: false}
 auth:
   rbac: {create: true, existingSecret: ""}

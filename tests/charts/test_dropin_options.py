@@ -13,12 +13,12 @@ def values_of(dropin):
 @pytest.fixture
 def helm(tmp_path):
     """Runs `helm template` on the drop-in's chart with one values file for each argument, in order."""
-    def run(dropin, *values, flags=()):
+    def run(dropin, *values):
         files = []
         for number, content in enumerate(values):
             files.append(tmp_path / f"values-{number}.yaml")
             files[-1].write_text(yaml.safe_dump(content))
-        return charts.helm("template", RELEASE, chart_of(dropin, tmp_path), "--namespace", NAMESPACE, *flags, *(f"--values={file}" for file in files))
+        return charts.helm("template", RELEASE, chart_of(dropin, tmp_path), "--namespace", NAMESPACE, *(f"--values={file}" for file in files))
     return run
 
 
@@ -53,3 +53,89 @@ def test_bitnami_authentication_needs_no_edit(helm, dropin, rbac, user, secret):
     assert charts.env_of(agent)["USHER_USER"] == user
     password = next(entry for entry in agent["env"] if entry["name"] == "ETCDCTL_PASSWORD")
     assert password["valueFrom"] == {"secretKeyRef": {"name": secret, "key": "etcd-root-password", "optional": True}}
+
+
+def refused(done, *phrases):
+    assert done.returncode != 0 and done.stdout == ""
+    message = done.stderr.rsplit("etcd-usher: ", 1)[-1]  # Helm may quote the whole template before the message
+    assert all(phrase in message for phrase in phrases), done.stderr
+
+
+def agent_in(values):
+    return values["initContainers"][-1]
+
+
+TLS = {"auth": {"client": {"secureTransport": True, "existingSecret": "certs"}}}
+QUOTA = {"name": "ETCD_QUOTA_BACKEND_BYTES", "value": "8589934592"}
+CONFIGURATION = {"configuration": "name: etcd\nquota-backend-bytes: 8589934592\n"}
+OTHER_USER = {"containerSecurityContext": {"runAsUser": 1000660000}}
+CA = {"name": "USHER_CACERT", "value": "/opt/bitnami/etcd/certs/client/ca.crt"}
+
+
+@pytest.mark.parametrize("dropin", BITNAMI)
+@pytest.mark.parametrize("own, phrases", [
+    (CONFIGURATION, ["lose quota-backend-bytes from configuration", "extraEnvVars"]),
+    ({"existingConfigmap": "mine"}, ["ignore existingConfigmap", "extraEnvVars"]),
+    (TLS, ["the agent has no CA", "Uncomment USHER_CACERT", "kubectl usher inject"]),
+    ({"auth": {"client": {"secureTransport": True, "useAutoTLS": True}}}, ["useAutoTLS", "auth.client.existingSecret"]),
+    (OTHER_USER, ["user 1000660000 and the agent as user 1001", "Set runAsUser to 1000660000"]),
+    ({"containerSecurityContext": {"runAsUser": 0}}, ["Set runAsUser to 0"]),
+    ({"containerSecurityContext": {"enabled": False}, "podSecurityContext": {"runAsUser": 2000}}, ["Set runAsUser to 2000"]),
+])
+def test_bitnami_refuses_options_that_need_an_edit(helm, dropin, own, phrases):
+    refused(helm(dropin, own, values_of(dropin)), *phrases)
+
+
+@pytest.mark.parametrize("dropin", BITNAMI)
+@pytest.mark.parametrize("key, entry", [
+    ("args", "--auto-compaction-retention=1"),
+    ("extraEnvVars", QUOTA),
+    ("extraVolumes", {"name": "mine", "emptyDir": {}}),
+    ("extraVolumeMounts", {"name": "data", "mountPath": "/mine"}),
+    ("initContainers", {"name": "mine", "image": "shell:1"}),
+])
+def test_bitnami_refuses_a_replaced_list(helm, dropin, key, entry):
+    refused(helm(dropin, values_of(dropin), {key: [entry]}), f"missing from {key},", "pass the drop-in last")
+
+
+@pytest.mark.parametrize("dropin", BITNAMI)
+def test_bitnami_refuses_a_ca_that_is_not_mounted(helm, dropin):
+    values = values_of(dropin)
+    agent_in(values)["env"].append(CA)
+    refused(helm(dropin, TLS, values), "the mount etcd-client-certs")
+
+
+def test_bitnami_refuses_a_password_that_etcd_would_log(helm):
+    refused(helm("bitnami-11-12", {"usePasswordFiles": False}, values_of("bitnami-11-12")), "log the root password", "Set usePasswordFiles=true")
+
+
+def add_tls(values):
+    agent_in(values)["env"].append(CA)
+    agent_in(values)["volumeMounts"].append({"name": "etcd-client-certs", "mountPath": "/opt/bitnami/etcd/certs/client"})
+
+
+@pytest.mark.parametrize("dropin", BITNAMI)
+@pytest.mark.parametrize("own, edit", [
+    (TLS, add_tls),
+    (TLS, lambda values: agent_in(values)["volumeMounts"].append({"name": "etcd-client-certs", "mountPath": "/etc/ssl/certs"})),
+    (CONFIGURATION, lambda values: values["extraEnvVars"].append(QUOTA)),
+    (CONFIGURATION, lambda values: values["args"].append("--quota-backend-bytes=8589934592")),
+    (CONFIGURATION, lambda values: values.update(extraEnvVarsCM="settings")),
+    ({"existingConfigmap": "mine"}, lambda values: values["args"].append("--config-file=/opt/bitnami/etcd/conf/etcd.yaml")),
+    (OTHER_USER, lambda values: agent_in(values)["securityContext"].update(runAsUser=1000660000)),
+    (OTHER_USER, lambda values: agent_in(values)["securityContext"].pop("runAsUser")),
+    (OTHER_USER, lambda values: values.update({"global": {"compatibility": {"openshift": {"adaptSecurityContext": "force"}}}})),
+    (OTHER_USER, lambda values: values.update(containerSecurityContext={"enabled": False})),
+    ({"usePasswordFiles": False}, lambda values: values.update(auth={"rbac": {"create": False, "existingSecret": "copy"}})),
+    ({}, lambda values: values["initContainers"].insert(0, {"name": "chown", "image": "shell:1", "securityContext": {"runAsUser": 0}})),
+    ({}, lambda values: values.update(initContainers=yaml.safe_dump(values["initContainers"], width=1000))),
+])
+def test_bitnami_accepts_a_correct_edit(helm, dropin, own, edit):
+    values = values_of(dropin)
+    edit(values)
+    accepted(helm(dropin, own, values))
+
+
+def test_bitnami_checks_differ_only_in_use_password_files():
+    new, old = (values_of(dropin)["extraDeploy"][-1].split("\n\n") for dropin in BITNAMI)
+    assert [check for check in new if "usePasswordFiles" not in check] == old

@@ -361,7 +361,9 @@ BITNAMI = ("bitnami-11-12", "bitnami-8-10")
     "auth.rbac.create=false",
 ])
 def test_bitnami_names_ports_and_schemes_are_the_charts(dropin, values, tmp_path, kubectl):
-    found = render(dropin, tmp_path, kubectl, "--set", values)
+    with_ca = ("-f", str(tmp_path / "tls.yaml")) if "auth.client" in values else ()
+    (tmp_path / "tls.yaml").write_text(re.sub(r"# (?=- \{name: )", "", filled(dropin, "values.yaml")))
+    found = render(dropin, tmp_path, kubectl, *with_ca, "--set", values)
     pod_set = charts.only(found, "StatefulSet")
     pod, name = pod_set["spec"]["template"]["spec"], pod_set["metadata"]["name"]
     etcd, usher = settings_of_etcd(pod, found, name), settings_of_usher(pod, name)

@@ -135,3 +135,83 @@ extraDeploy:
       name: '{{ include "common.names.fullname" . }}-usher'
       namespace: '{{ .Release.Namespace }}'
       annotations: {helm.sh/resource-policy: keep}
+  # Checks, not an object: they refuse values with which the agent or etcd would be misconfigured. README.md lists them.
+  - |
+    {{- $v := .Values }}
+    {{- $lists := dict }}
+    {{- range $key := list "command" "args" "extraEnvVars" "extraVolumes" "extraVolumeMounts" "initContainers" "sidecars" }}
+      {{- $_ := set $lists $key (include "common.tplvalues.render" (dict "value" (get $v $key | default list) "context" $) | fromYamlArray) }}
+    {{- end }}
+    {{- $etcd := toJson (pick $lists "command" "args" "extraEnvVars") }}
+    {{- $hasEnvFrom := or $v.extraEnvVarsCM $v.extraEnvVarsSecret }}
+    {{- $agent := dict }}
+    {{- range concat $lists.initContainers $lists.sidecars }}
+      {{- if and (has "sidecar" (concat (.command | default list) (.args | default list))) (contains "usher" (toJson .)) }}{{ $agent = . }}{{ end }}
+    {{- end }}
+
+    {{- $replaced := list }}
+    {{- if not $agent }}{{ $replaced = append $replaced "initContainers" }}{{ end }}
+    {{- if has "/usher/etcd-usher-exec" $lists.command }}
+      {{- if not (or $hasEnvFrom (contains "USHER_PLAN_DIR" $etcd)) }}{{ $replaced = append $replaced "extraEnvVars" }}{{ end }}
+      {{- if not (contains "/usher" (toJson $lists.extraVolumeMounts)) }}{{ $replaced = append $replaced "extraVolumeMounts" }}{{ end }}
+      {{- if and (eq (toString (last $lists.command)) "--") (hasPrefix "-" (toString (first $lists.args | default "-"))) }}
+        {{- $replaced = append $replaced "args" }}
+      {{- end }}
+    {{- end }}
+    {{- range $agent.volumeMounts }}
+      {{- if and (has .name (list "usher" "usher-token")) (not (contains (quote .name) (toJson $lists.extraVolumes))) }}
+        {{- $replaced = append $replaced "extraVolumes" }}
+      {{- end }}
+    {{- end }}
+    {{- if $replaced }}
+      {{- fail (cat "etcd-usher: the drop-in's entries are missing from" (printf "%s," (join ", " (uniq $replaced))) "because Helm replaces lists."
+        "Add your entries to the drop-in's list and pass the drop-in last, or use `kubectl usher inject` instead of the drop-in") }}
+    {{- end }}
+
+    {{- if not (or $hasEnvFrom (regexMatch "ETCD_CONFIG_FILE|-config-file" $etcd)) }}
+      {{- if $v.existingConfigmap }}
+        {{- fail (cat "etcd-usher: etcd would ignore existingConfigmap, because the drop-in replaces the scripts that pass it."
+          "Add its settings to the drop-in's extraEnvVars as ETCD_* variables, and unset existingConfigmap") }}
+      {{- end }}
+      {{- $lost := list }}
+      {{- range $key, $_ := include "common.tplvalues.render" (dict "value" ($v.configuration | default "") "context" $) | fromYaml }}
+        {{- $isSetByChart := regexMatch "^(name|data-dir|listen-(client|peer)-urls|advertise-client-urls|initial-(advertise|cluster).*)$" $key }}
+        {{- $variable := printf "ETCD_%s" (upper $key | replace "-" "_") }}
+        {{- if not (or $isSetByChart (contains (quote $variable) $etcd) (contains (printf "--%s" $key) $etcd)) }}{{ $lost = append $lost $key }}{{ end }}
+      {{- end }}
+      {{- if $lost }}
+        {{- fail (cat "etcd-usher: etcd would lose" (join ", " $lost) "from configuration, because the drop-in replaces the scripts that pass it."
+          "Add these settings to the drop-in's extraEnvVars as ETCD_* variables, and unset configuration") }}
+      {{- end }}
+    {{- end }}
+
+    {{- if $v.auth.client.secureTransport }}
+      {{- $settings := toJson (omit $agent "volumeMounts") }}
+      {{- $usesSystemCAs := regexMatch "USHER_TLS_SERVER_NAME|--tls-server-name|/etc/ssl" (toJson $agent) }}
+      {{- $hasCA := or $agent.envFrom $usesSystemCAs (regexMatch "(USHER|ETCDCTL)_CACERT|--cacert" $settings) }}
+      {{- $usesChartFiles := contains "/opt/bitnami/etcd/certs/client/" $settings }}
+      {{- if and $v.auth.client.useAutoTLS (or (not $hasCA) $usesChartFiles) }}
+        {{- fail (cat "etcd-usher: the agent cannot verify the certificates of auth.client.useAutoTLS."
+          "Disable it, and name a Secret with a certificate, its key and the CA in auth.client.existingSecret") }}
+      {{- else if or (not $hasCA) (and $usesChartFiles (not (contains "/opt/bitnami/etcd/certs" (toJson $agent.volumeMounts)))) }}
+        {{- fail (cat "etcd-usher: auth.client.secureTransport is set, but the agent has no CA."
+          "Uncomment USHER_CACERT, USHER_CERT, USHER_KEY and the mount etcd-client-certs in the drop-in, or use `kubectl usher inject` instead") }}
+      {{- end }}
+    {{- end }}
+
+    {{- /* A user that the image or OpenShift assigns is unknown here, and is not compared. */}}
+    {{- $adapt := toString (((($v.global).compatibility).openshift).adaptSecurityContext) }}
+    {{- if not (or (eq $adapt "force") (and (eq $adapt "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1"))) }}
+      {{- $users := dict }}
+      {{- $pod := ternary $v.podSecurityContext dict (not (empty ($v.podSecurityContext).enabled)) }}
+      {{- $container := ternary $v.containerSecurityContext dict (not (empty ($v.containerSecurityContext).enabled)) }}
+      {{- range $name, $own := dict "etcd" $container "agent" ($agent.securityContext | default dict) }}
+        {{- range list $pod $own }}
+          {{- if not (kindIs "invalid" .runAsUser) }}{{ $_ := set $users $name (int64 .runAsUser) }}{{ end }}
+        {{- end }}
+      {{- end }}
+      {{- if eq (len (uniq (values $users))) 2 }}
+        {{- fail (cat "etcd-usher: etcd runs as user" $users.etcd "and the agent as user" $users.agent "but they share the data directory."
+          "Set runAsUser to" $users.etcd "in the drop-in's initContainers, or use `kubectl usher inject` instead") }}
+      {{- end }}
+    {{- end }}
