@@ -1,8 +1,13 @@
 """The drop-ins with a user's own options: the rendering is correct, or it is refused with the cause and the next step."""
+import os
+import re
+import shutil
+
 import pytest
 import yaml
 
 import charts
+import shapes
 from test_dropins import BITNAMI, NAMESPACE, RELEASE, chart_of, filled
 
 
@@ -139,3 +144,45 @@ def test_bitnami_accepts_a_correct_edit(helm, dropin, own, edit):
 def test_bitnami_checks_differ_only_in_use_password_files():
     new, old = (values_of(dropin)["extraDeploy"][-1].split("\n\n") for dropin in BITNAMI)
     assert [check for check in new if "usePasswordFiles" not in check] == old
+
+
+@pytest.fixture
+def post_render(tmp_path, kubectl):
+    """Runs a copy of post-render on the objects, after `edit` has changed the text of the drop-in's usher.yaml."""
+    def run(dropin, found, edit=str):
+        dropins = shutil.copytree(charts.DROPINS, tmp_path / "dropins", dirs_exist_ok=True)
+        patch = dropins / dropin / "usher.yaml"
+        patch.write_text(edit(patch.read_text()))
+        env = dict(os.environ, PATH=f"{os.path.dirname(kubectl)}:{os.environ['PATH']}")
+        return charts.run(dropins / "post-render", dropin, shapes.set_of(dropin), NAMESPACE, input=yaml.safe_dump_all(found), env=env)
+    return run
+
+
+def rendered(dropin):
+    """The objects of the stand-in, and the pod specification of its etcd."""
+    found = charts.objects_in(shapes.RENDERED[dropin])
+    return found, charts.only(found, "StatefulSet", shapes.set_of(dropin))["spec"]["template"]["spec"]
+
+
+def as_user(user):
+    return lambda text: re.sub(r"runAsUser: \d+", f"runAsUser: {user}", text)
+
+
+@pytest.mark.parametrize("dropin", sorted(shapes.RENDERED))
+@pytest.mark.parametrize("of_pod, of_container", [({"runAsUser": 1000660000}, {}), ({"runAsUser": 7}, {"runAsUser": 1000660000})])
+def test_post_render_refuses_another_user_until_the_copy_has_it(post_render, dropin, of_pod, of_container):
+    found, pod = rendered(dropin)
+    pod["securityContext"], pod["containers"][0]["securityContext"] = of_pod, of_container
+    refused(post_render(dropin, found), "etcd runs as user 1000660000", "set runAsUser to 1000660000", "kubectl usher inject")
+    accepted(post_render(dropin, found, as_user(1000660000)))
+
+
+def test_post_render_ignores_the_users_of_other_containers(post_render):
+    found, pod = rendered("cloudpirates")
+    pod["containers"].append({"name": "exporter", "image": "shell:1", "securityContext": {"runAsUser": 7}})
+    pod["initContainers"] = [{"name": "chown", "image": "shell:1", "securityContext": {"runAsUser": 0}}]
+    accepted(post_render("cloudpirates", found))
+
+
+def test_post_render_accepts_a_user_that_only_the_image_sets(post_render):
+    accepted(post_render("plain-statefulset", rendered("plain-statefulset")[0], as_user(1001)))
