@@ -186,3 +186,28 @@ def test_post_render_ignores_the_users_of_other_containers(post_render):
 
 def test_post_render_accepts_a_user_that_only_the_image_sets(post_render):
     accepted(post_render("plain-statefulset", rendered("plain-statefulset")[0], as_user(1001)))
+
+
+def certificate(secret, common_name):
+    return {"apiVersion": "cert-manager.io/v1", "kind": "Certificate", "metadata": {"name": secret, "namespace": NAMESPACE},
+            "spec": {"secretName": secret, "commonName": common_name}}
+
+
+def kamaji_with_cert_manager(root_secret):
+    found, pod = rendered("kamaji-etcd")
+    pod["volumes"] = [{"name": "certs", "projected": {"sources": [{"secret": {"name": "db-kamaji-etcd-server-certs"}}]}}]
+    return [*found, certificate("db-kamaji-etcd-server-certs", "etcd"), certificate(root_secret, "root")]
+
+
+def test_post_render_refuses_kamaji_with_cert_manager_until_the_copy_names_the_secret(post_render):
+    found = kamaji_with_cert_manager("db-kamaji-etcd-client-certs")
+    refused(post_render("kamaji-etcd", found), "mounts the Secret db-kamaji-etcd-root-client-certs", "into db-kamaji-etcd-client-certs", "usher-client")
+    accepted(post_render("kamaji-etcd", found, lambda text: text.replace("-root-client-certs", "-client-certs")))
+
+
+def test_post_render_accepts_a_certificate_in_the_secret_that_the_agent_mounts(post_render):
+    accepted(post_render("kamaji-etcd", kamaji_with_cert_manager("db-kamaji-etcd-root-client-certs")))
+
+
+def test_post_render_ignores_the_certificates_of_another_cluster(post_render):
+    accepted(post_render("kamaji-etcd", [*rendered("kamaji-etcd")[0], certificate("other-client-certs", "root")]))
