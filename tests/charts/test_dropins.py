@@ -218,8 +218,8 @@ def test_policies_let_the_usher_ask(dropin, found, pod_set):
     labels = pod_set["spec"]["template"]["metadata"]["labels"].items()
     for policy in (item["spec"] for item in found if item["kind"] == "NetworkPolicy" and item["spec"]["podSelector"].get("matchLabels", {}).items() <= labels):
         for rules in [policy["ingress"]] + [policy["egress"]] * ("Egress" in policy["policyTypes"]):
-            assert {port["port"] for rule in rules for port in rule["ports"]} >= ({2379, 2383} if dropin == "cloudpirates" else {2379})
-        assert "Egress" not in policy["policyTypes"] or {443, 6443} <= {port["port"] for rule in policy["egress"] for port in rule["ports"]}
+            assert {} in rules or {port["port"] for rule in rules for port in rule["ports"]} >= ({2379, 2383} if dropin == "cloudpirates" else {2379})
+        assert "Egress" not in policy["policyTypes"] or {} in policy["egress"] or {443, 6443} <= {port["port"] for rule in policy["egress"] for port in rule["ports"]}
 
 
 def test_a_headless_service_that_comes_along_publishes_learners(found, pod_set):
