@@ -66,7 +66,7 @@ helper_pod_manifest() {
     printf '}]}}'
 }
 
-start_helper_pod() {
+start_helper_pod() { # FUNCTION that prints the manifest
     local before=$activity
     helper_pod=$to_set-errand has_helper_pod=yes
     at_exit delete_helper_pod
@@ -76,7 +76,7 @@ start_helper_pod() {
         *) kubectl_target delete pod "$helper_pod" --ignore-not-found >/dev/null ;; # also if it is terminating: this waits until it is gone
     esac
     progress "starting the temporary pod $helper_pod"
-    { helper_pod_manifest | kubectl_target apply -f - && kubectl_target wait --for=condition=ContainersReady "pod/$helper_pod" --timeout=2m; } >/dev/null ||
+    { "$1" | kubectl_target apply -f - && kubectl_target wait --for=condition=ContainersReady "pod/$helper_pod" --timeout=2m; } >/dev/null ||
         fail "the temporary pod $helper_pod did not start.$(kubectl_target get events --field-selector "involvedObject.name=$helper_pod,type=Warning" -o 'jsonpath={range .items[*]}{"\n"}  {.message}{end}' 2>/dev/null | plain)"
     progress "$before"
 }
@@ -89,7 +89,7 @@ delete_helper_pod() {
 find_pod() {
     local since=$SECONDS
     until find_member_pod; do
-        [[ $(started_counts target 2>/dev/null) != 0:* ]] || { start_helper_pod; container=usher pod=$helper_pod; return; }
+        [[ $(started_counts target 2>/dev/null) != 0:* ]] || { start_helper_pod helper_pod_manifest; container=usher pod=$helper_pod; return; }
         still_waiting $since "for a pod of $to_set whose container \"usher\" runs: $(printed_kubectl target get pods -o wide)" && since=$((SECONDS + 100))
         sleep 1
     done

@@ -24,6 +24,7 @@ commands:
   undelete   bring back deleted keys, while the cluster runs
   restore    restore the cluster from a snapshot
   rescue     recover from permanent quorum loss, using the newest remaining volume
+  inject     add etcd-usher to the manifests of any etcd chart
   values     print Helm values for the target of a migration
   migrate    migrate etcd to another StatefulSet while clients keep writing (alias: move)
   names      publish DNS names for a migration; `migrate` does this automatically

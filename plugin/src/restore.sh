@@ -199,7 +199,7 @@ wake() {
 # deleted.
 check_in_helper_pod() {
     say "No pod of $to_set is running: checking the snapshot in a temporary pod."
-    start_helper_pod
+    start_helper_pod helper_pod_manifest
     container=usher pod=$helper_pod
     if ! is_first_release; then
         ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $answer_text"

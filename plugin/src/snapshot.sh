@@ -60,13 +60,19 @@ file_result() { # FILE
     result="{\"ok\":true,\"file\":$(json_string "$1"),\"bytes\":$(($(wc -c <"$1")))}"
 }
 
-# FILE appears only when it is complete; an existing file is kept until then.
 save_to_file() { # FILE, or nothing
-    local file=$1 try
+    local file=$1
     check_snapshot_file "$file"
     enter_target
     file=${file:-$to_set-$(date -u +%Y%m%dT%H%M%SZ).db}
     [ ! -e "$file" ] || confirm "Overwrite $file?"
+    download_snapshot "$file"
+    file_result "$file"
+}
+
+# FILE appears only when it is complete; an existing file is kept until then.
+download_snapshot() { # FILE
+    local file=$1 try
     partial_file=$file.part.$$ state="No snapshot was saved. To start again: $(same_command)"
     at_exit remove_partial_file
     for try in 1 2 3; do
@@ -80,7 +86,6 @@ save_to_file() { # FILE, or nothing
     done
     mv -- "$partial_file" "$file" || fail "cannot write $file."
     say "Saved $file. Its checksum is correct."
-    file_result "$file"
 }
 
 verify_file() { # FILE

@@ -1,0 +1,143 @@
+{{/* What the agent cannot run beside, or cannot see into. */}}
+
+{{ define "inject.refuseConflicts" }}
+  {{ $set := . }}
+  {{ if .isAmbiguous }}
+    {{ include "inject.giveUp" (list . "several containers appear to run etcd, and the agent manages one member for each pod."
+        "Give only the member's container a command that begins with etcd") }}
+  {{ end }}
+  {{ range list .name (toString .document.object.spec.serviceName) }}
+    {{ if not (regexMatch "^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$" .) }}
+      {{ include "inject.giveUp" (list $set "the StatefulSet needs a valid name and a serviceName, but has" (quote .)) }}
+    {{ end }}
+  {{ end }}
+  {{ $containers := concat (.pod.initContainers | default list) .pod.containers }}
+  {{ range concat $containers (.pod.volumes | default list) }}
+    {{ if has (toString .name) (list "usher" "usher-install" "usher-token" "usher-client") }}
+      {{ include "inject.refuse" (list $set "the pod already has a container or volume named" (quote .name) "which the agent needs."
+          "If it comes from a drop-in, remove the drop-in's values") }}
+    {{ end }}
+  {{ end }}
+  {{ range $container := $containers }}
+    {{ range .ports }}
+      {{ if or (eq (int .containerPort) 2383) (eq (toString .name) "usher") }}
+        {{ include "inject.refuse" (list $set "the container" $container.name "uses the agent's port (2383, named usher). Change that port") }}
+      {{ end }}
+    {{ end }}
+  {{ end }}
+  {{ if regexMatch ":2383\\b" (pick .settings "ETCD_LISTEN_CLIENT_URLS" "ETCD_LISTEN_PEER_URLS" "ETCD_LISTEN_METRICS_URLS" "ETCD_LISTEN_CLIENT_HTTP_URLS" | toJson) }}
+    {{ include "inject.refuse" (list . "etcd listens on the agent's port, 2383. Change that port") }}
+  {{ end }}
+  {{ range $name := list "ETCD_DISCOVERY" "ETCD_DISCOVERY_SRV" "ETCD_DISCOVERY_ENDPOINTS" "ETCD_FORCE_NEW_CLUSTER" }}
+    {{ if not (has (get $set.settings $name | lower) (list "" "false" "f" "0")) }}
+      {{ include "inject.refuse" (list $set $name "is set, but the agent must decide how a member starts. Remove that setting") }}
+    {{ end }}
+  {{ end }}
+  {{ if regexMatch ":v?(2|3\\.[0-3])\\.[0-9]+[^/]*$" (toString .etcd.image) }}
+    {{ include "inject.refuse" (list . "the image" .etcd.image "is older than etcd 3.4, which introduced learners. See docs/from-old-etcd.md") }}
+  {{ end }}
+{{ end }}
+
+{{/* The launcher must start etcd itself. Sets `program` if the command line lacks it. */}}
+{{ define "inject.refuseOtherCommands" }}
+  {{ $first := first .words | default "-" }}
+  {{ $advice := "Pass etcd's command line with --command='etcd --name=$(POD_NAME) ...', without --initial-cluster and --initial-cluster-state" }}
+  {{ $isKnown := or .etcd.command .run.options.command .isBitnami (include "inject.isOfficialImage" .) }}
+  {{ if and .run.options.command (ne (base $first) "etcd") }}
+    {{ include "inject.giveUp" (list . "--command must begin with etcd's program, such as etcd or /usr/local/bin/etcd") }}
+  {{ else if not (or (hasPrefix "-" $first) (eq (base $first) "etcd")) }}
+    {{ include "inject.giveUp" (list . "etcd is started by" (quote $first) "so its settings are unknown." $advice) }}
+  {{ else if not $isKnown }}
+    {{ include "inject.refuseUnlessChecked" (list . "entrypoint" "the entry point of the image" .etcd.image "may be a script."
+        (print $advice ".") "If the image only runs `etcd`, pass") }}
+  {{ end }}
+  {{ if hasPrefix "-" $first }}{{ $_ := set . "program" "etcd" }}{{ end }}
+  {{ if .run.options.command }}{{ include "inject.refuseLostFlags" . }}{{ end }}
+  {{ if .settings.ETCD_CONFIG_FILE }}
+    {{ include "inject.giveUp" (list . "etcd reads a configuration file, and then ignores the flags that the agent sets."
+        "Move its settings to variables, or pass them as flags with --command='etcd ...'") }}
+  {{ end }}
+  {{ with .hiddenArgument }}
+    {{ include "inject.giveUp" (list $ "the value of etcd's argument" . "is not in the input." $advice) }}
+  {{ end }}
+{{ end }}
+
+{{/* A flag that the user forgets to repeat in --command, such as the quota, would be lost without an error. */}}
+{{ define "inject.refuseLostFlags" }}
+  {{ $lost := list }}
+  {{ range regexFindAll "\\s--[a-z][a-z0-9-]*" (print " " (join " " .chartWords)) -1 }}
+    {{ $name := print "ETCD_" (trim . | trimPrefix "--" | upper | replace "-" "_") }}
+    {{ if not (or (hasKey $.settings $name) (include "inject.isOverridden" $name) (eq $name "ETCD_CONFIG_FILE")) }}
+      {{ $lost = append $lost (trim .) | uniq }}
+    {{ end }}
+  {{ end }}
+  {{ if $lost }}
+    {{ include "inject.refuseUnlessChecked" (list . "flags" "--command lacks these flags of the present command:" (print (join " " $lost) ".")
+        "Add them. If etcd does not need them, pass") }}
+  {{ end }}
+{{ end }}
+
+{{/* Prints "true" for the images of the etcd and Kubernetes projects, also from a mirror. They run plain etcd as root. */}}
+{{- define "inject.isOfficialImage" }}
+  {{- if regexMatch "(^|/)(coreos|etcd-development|registry\\.k8s\\.io|k8s\\.gcr\\.io)/etcd(:[^/]*)?(@.*)?$" (toString .etcd.image) }}true{{ end }}
+{{- end }}
+
+{{/* Hooks, jobs and other containers that may add or remove members. Sets `authEnabledBy` if one enables authentication. */}}
+{{ define "inject.refuseOtherManagers" }}
+  {{ $set := . }}
+  {{ if and (.etcd.lifecycle).preStop (not .isPreStopRefused) }}
+    {{ include "inject.refuseUnlessChecked" (list . "prestop" "etcd's container has a preStop hook, which the agent's hook would replace."
+        "If it removes the member, first remove it in a separate upgrade, because a terminating pod runs its old hook. Otherwise pass") }}
+  {{ end }}
+  {{ if (.etcd.lifecycle).postStart }}
+    {{ $hook := dict "image" .etcd.image "lifecycle" (pick .etcd.lifecycle "postStart") "volumeMounts" .etcd.volumeMounts }}
+    {{ include "inject.refuseManager" (list . "poststart" .pod $hook) }}
+  {{ end }}
+  {{ range concat (.pod.initContainers | default list) .pod.containers }}
+    {{ if ne .name $set.etcd.name }}{{ include "inject.refuseManager" (list $set (print "container/" .name) $set.pod .) }}{{ end }}
+  {{ end }}
+  {{ range $document := .run.documents }}
+    {{ if has .kind (list "Job" "CronJob" "Pod" "Deployment" "DaemonSet") }}
+      {{ $spec := ((.object.spec).jobTemplate).spec | default .object.spec | default dict }}
+      {{ $pod := ($spec.template).spec | default $spec }}
+      {{ range concat ($pod.initContainers | default list) ($pod.containers | default list) }}
+        {{ include "inject.refuseManager" (list $set $document.title $pod .) }}
+      {{ end }}
+    {{ end }}
+  {{ end }}
+{{ end }}
+
+{{/* (list SET WHAT POD CONTAINER). etcdbrctl is Gardener's sidecar, which manages members. */}}
+{{ define "inject.refuseManager" }}
+  {{ $set := first . }}
+  {{ $what := index . 1 }}
+  {{ $text := include "inject.scriptsOf" (list $set (index . 2) (last .)) | replace "\\\n" " " }}
+  {{ if regexMatch "(?i)etcd" (print $text (toJson (last .))) }}
+    {{ $verb := regexFind "\\bmember(\\s+-\\S+)*[\\s/]+(add|remove|update|promote)\\b" $text | regexFind "[a-z]+$" }}
+    {{ with and $verb (print "member " $verb) | default (regexFind "--force-new-cluster|\\bsnapshot restore\\b|\\betcdbrctl server\\b" $text) }}
+      {{ include "inject.refuseUnlessChecked" (list $set $what $what "runs" (quote .)
+          "but only the agent may change the membership. Disable it. If it does not act on this cluster, pass") }}
+    {{ end }}
+    {{ if regexMatch "\\bauth\\s+enable\\b" $text }}{{ $_ := set $set "authEnabledBy" $what }}{{ end }}
+  {{ end }}
+{{ end }}
+
+{{/* (list SET POD CONTAINER): prints the container's command and hooks, and the files that it mounts from the input. */}}
+{{- define "inject.scriptsOf" }}
+  {{- $container := last . }}
+  {{- $hooks := $container.lifecycle | default dict }}
+  {{- range list $container.command $container.args (($hooks.postStart).exec).command (($hooks.preStop).exec).command }}
+    {{- print (join " " (. | default list)) " " }}
+  {{- end }}
+  {{- $mounted := list }}
+  {{- range $container.volumeMounts }}{{ $mounted = append $mounted .name }}{{ end }}
+  {{- range $volume := (index . 1).volumes }}
+    {{- range and (has .name $mounted) ((.projected).sources | default (list $volume)) | default list }}
+      {{- $title := ternary (print "secret/" ((.secret).secretName | default (.secret).name)) (print "configmap/" (.configMap).name) (empty .configMap) }}
+      {{- with (get (first $).neighbors $title | default dict).object }}
+        {{- range .data }}{{ ternary (toString . | b64dec) (toString .) (hasPrefix "secret/" $title) }} {{ end }}
+        {{- range .stringData }}{{ . }} {{ end }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}

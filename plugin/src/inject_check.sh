@@ -1,0 +1,157 @@
+# `kubectl usher inject --check`: compares the manifests with the running cluster, before it has an agent.
+checked_set='' check_status=0
+
+check_before_injection() {
+    local namespace=$to_space
+    state='Nothing was changed.'
+    [ -z "$output" ] || usage_error "--check prints no manifests, so it takes no --output."
+    if [ -n "$snapshot_file" ]; then
+        check_snapshot_file "$snapshot_file"
+        [ ! -e "$snapshot_file" ] || usage_error "$snapshot_file exists. Choose another file for --snapshot."
+    fi
+    evaluate_rules check
+    result_field output >"$scratch/sets"
+    [ -s "$scratch/sets" ] || fail "$(result_field notes | plain). Use \`kubectl usher status\`." 3
+    [ -z "$snapshot_file" ] || [ "$(wc -l <"$scratch/sets")" -eq 1 ] || usage_error "--snapshot is for one StatefulSet: select it with --set."
+    to=$(current_context) || exit
+    while IFS= read -r checked_set; do
+        to_set=$(set_field name) to_space=$(set_field namespace)
+        [ -z "$namespace" ] || [ "${to_space:=$namespace}" = "$namespace" ] || usage_error "the manifest of $to_set has the namespace $to_space, not $namespace."
+        check_set </dev/null
+    done <"$scratch/sets"
+    [ "$check_status" -eq 0 ] || fail "do not add the agent yet. $state" "$check_status"
+    say "The agent can be added."
+}
+
+set_field() { json_field "$checked_set" "$1"; } # NAME
+
+report_check() { # ok|warn|stop WORD...
+    printf '  %-4s  %s\n' "$1" "${*:2}" | plain
+    [ "$1" != stop ] || check_status=3
+}
+
+check_set() {
+    local live replicas
+    progress "reading the StatefulSet $to_set"
+    live=$(kubectl_target get statefulset "$to_set" -o 'jsonpath={.metadata.namespace} {.spec.replicas}') ||
+        fail "cannot read the StatefulSet $to_set in $(namespace_text). --check is for a cluster that runs; a new one needs no check."
+    to_space=${live% *} replicas=${live#* }
+    say "statefulset/$to_set in $(namespace_text):"
+    check_kubernetes_version
+    check_running_hooks
+    if [ "$(set_field hasReplicas)" = true ] && [ "$(set_field replicas)" != "$replicas" ]; then
+        report_check stop "the manifests have $(set_field replicas) replicas, but the StatefulSet has $replicas. Set the same number in your values"
+    fi
+    start_check_pod
+    check_members "$(set_field start)" "$replicas"
+    [ -z "$snapshot_file" ] || [ "$check_status" -ne 0 ] || download_snapshot "$snapshot_file"
+    delete_helper_pod
+}
+
+check_kubernetes_version() {
+    local minor
+    minor=$(json_field "$(kubectl_target get --raw /version)" minor | tr -cd 0-9)
+    if [ -z "$minor" ]; then
+        report_check warn "not checked: whether Kubernetes is 1.29 or later"
+    elif [ "$minor" -lt 29 ]; then
+        report_check stop "Kubernetes 1.$minor has no native sidecars. Upgrade it to 1.29 or later, or use the chart charts/etcd"
+    fi
+}
+
+# The manifests may have lost a hook that the running pods still have.
+check_running_hooks() {
+    local hooks
+    hooks=$(kubectl_target get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name} {.metadata.name} {.spec.containers[*].lifecycle.preStop}{"\n"}{end}') ||
+        fail "cannot list the pods in $(namespace_text). $state"
+    hooks=$(awk -v set="$to_set" '$1 == set && /prestop\.sh|member[ ",]+remove/ { print $2 }' <<<"$hooks" | paste -sd' ' -)
+    [ -z "$hooks" ] || report_check stop "a preStop hook would remove the member of: $hooks. Remove the hook in a separate upgrade, and wait for the rollout"
+}
+
+print_check_pod() { set_field pod | base64 --decode; }
+
+# A pod from an interrupted run may have other settings.
+start_check_pod() {
+    kubectl_target delete pod "$to_set-errand" --ignore-not-found >/dev/null || fail "cannot delete the temporary pod $to_set-errand. $state"
+    start_helper_pod print_check_pod
+    pod=$helper_pod container=usher
+}
+
+# shellcheck disable=SC2016 # references of Kubernetes, not of the shell
+for_pod() { # FIELD ORDINAL
+    local text
+    text=$(set_field "$1")
+    text=${text//'$(POD_NAME)'/$to_set-$2} text=${text//'$(POD_INDEX)'/$2}
+    say "${text//'$(POD_NAMESPACE)'/$to_space}"
+}
+
+# Sets `findings` to a line "NAME SEVERITY MEMBER,... TEXT" for each finding of a pod that joins with this ordinal.
+preflight_as() { # ORDINAL
+    local name value flags=()
+    progress "checking the settings of $to_set-$1"
+    for name in member:name peerUrl:peer-url clientUrl:client-url etcdFlags:etcd-flags; do
+        value=$(for_pod "${name%:*}" "$1")
+        [ -z "$value" ] || flags+=("--${name#*:}=$value")
+    done
+    usher preflight --output=json ${flags[@]+"${flags[@]}"} >"$scratch/findings" 2>"$scratch/preflight"
+    findings=$(query_json array '
+        for (n = 0; n < json["#"] + 0; n++) {
+            members = "-"
+            for (i = 0; i < json[n ".members.#"] + 0; i++) members = members "," json[n ".members." i]
+            print json[n ".name"], json[n ".severity"], members, json[n ".sentence"] ". Seen: " json[n ".seen"] ". Next: " json[n ".fix"] " " json[n ".paste"]
+        }' <"$scratch/findings") || fail "preflight returned no complete result: $(plain <"$scratch/preflight" | tail -n 5). $state"
+}
+
+# These findings are about a member that joins from another site, on this pod's volume, or check_members interprets them.
+is_about_migration() { # NAME
+    case $1 in
+        peer-url-taken | client-url-taken | own-url-* | would-replace | other-chart | init-waits | certificate-lacks-host | way-back-not-checked) ;;
+        disk-slow | fsync-* | volume-* | quota-* | timing-* | flags-differ | version-one-way | log-may-be-too-old) ;;
+        *) return 1 ;;
+    esac
+}
+
+has_preflight_finding() { grep -q "^$1 " <<<"$findings"; } # NAME
+members_in() { awk -v name="$1" 'name == "" || $1 == name { print $3 }' <<<"$findings" | tr , '\n' | grep -vx -- - | sort -u; } # [FINDING]
+
+# Preflight takes the part of the next pod, and then of each existing one. An existing pod's peer URL must be in use.
+check_members() { # FIRST-ORDINAL REPLICAS
+    local next=$(($1 + $2)) ordinal name severity text unmatched id
+    preflight_as "$next"
+    while read -r name severity _ text; do
+        [ "$severity" = note ] || [ -z "$name" ] || is_about_migration "$name" || report_check "$severity" "$text ($name)"
+    done <<<"$findings"
+    unmatched=$(members_in '')
+    if [ -z "$unmatched" ]; then
+        report_check stop "the agent cannot read the member list. For credentials, pass --password-secret or --client-secret"
+        return
+    fi
+    has_preflight_finding not-root || report_check ok "etcd accepts the agent's requests"
+    check_authentication "$1"
+    if has_preflight_finding certificate-lacks-host; then
+        report_check warn "a certificate lacks the name of the next pod, $to_set-$next. Issue one with more names before you scale up"
+    elif [ -n "$(set_field etcdFlags)" ] && ! has_preflight_finding certificate-unreadable; then
+        report_check ok "the certificates include the name of the next pod, $to_set-$next"
+    fi
+    text=''
+    for ((ordinal = $1; ordinal < next; ordinal++)); do
+        preflight_as "$ordinal"
+        id=$(members_in peer-url-taken)
+        [ -n "$id" ] || report_check stop "no member has the peer URL of $to_set-$ordinal, $(for_pod peerUrl "$ordinal"). Compare it with \`etcdctl member list\`"
+        unmatched=$(grep -vxF "$id" <<<"$unmatched") text="$text${text:+, }$to_set-$ordinal is ${id:-missing}"
+    done
+    [ -z "$unmatched" ] || report_check stop "these members belong to no pod: $(paste -sd' ' - <<<"$unmatched"). Remove them, or correct the replica count"
+    [ -n "$unmatched" ] || [[ $text == *missing* ]] || report_check ok "each pod has a member: $text"
+}
+
+# The headless Service may also list the temporary pod, so one member is asked by its own URL.
+check_authentication() { # ORDINAL
+    local url
+    [ "$(set_field enablesAuth)" = true ] || return 0
+    url=$(for_pod clientUrl "$1")
+    usher check-auth ${url:+"--endpoints=$url"} >/dev/null 2>&1
+    case $? in
+        0) ;;
+        3) report_check stop "authentication is disabled, but the chart asks for it. The agent would enable it, and clients without a password would fail. To leave it disabled, pass --env=USHER_ENABLE_AUTH=false" ;;
+        *) report_check warn "not checked: whether authentication is enabled. If it is disabled, the agent enables it" ;;
+    esac
+}
