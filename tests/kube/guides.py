@@ -19,6 +19,7 @@ from release import ROOT, wait_until
 
 READ_ME = ("README.md", "charts/etcd/README.md", "manifests/README.md")
 ALL = (*READ_ME, "docs/across-clusters.md", "docs/applications.md", "docs/backup-restore.md", "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
+       "docs/drop-in-files.md",
        "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/migrate-manually.md",
        "docs/migration-details.md", "docs/monitoring.md",
        "docs/plugin.md", "docs/scaling.md", "docs/security.md", "docs/storage.md", "docs/tls.md", "docs/troubleshooting.md", "docs/undo-a-delete.md",

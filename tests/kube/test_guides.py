@@ -1,4 +1,4 @@
-"""The guides for one cluster, typed as they stand: the pages on operations, docs/kubernetes.md, docs/drop-in.md and the READMEs."""
+"""The guides for one cluster, typed as they stand: the pages on operations, docs/kubernetes.md, docs/drop-in-files.md and the READMEs."""
 import contextlib
 import json
 import re
@@ -17,7 +17,7 @@ from shared_release import SharedRelease
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
 
-TROUBLESHOOTING, MONITORING, DROP_IN = "docs/troubleshooting.md", "docs/monitoring.md", "docs/drop-in.md"
+TROUBLESHOOTING, MONITORING, DROP_IN = "docs/troubleshooting.md", "docs/monitoring.md", "docs/drop-in-files.md"
 BACKUP, RECOVERY = "docs/backup-restore.md", "docs/disaster-recovery.md"
 
 
@@ -379,7 +379,7 @@ def test_readme_of_the_manifests(follow, town):
     town.kubectl("delete", "namespace", "etcd", "--wait=false")
 
 
-# -- docs/drop-in.md --
+# -- docs/drop-in-files.md --
 
 SECTIONS = {"bitnami-11-12": "bitnami/etcd 11 and 12", "bitnami-8-10": "bitnami/etcd 8 to 10", "groundhog2k": "groundhog2k/etcd",
             "cloudpirates": "CloudPirates etcd", "kamaji-etcd": "kamaji-etcd", "vcluster": "vcluster", "plain-statefulset": "Your own StatefulSet"}
