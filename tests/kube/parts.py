@@ -10,7 +10,7 @@ PARTS = (
     ("guide_bitnami", "guide_three_lines", "guide_install", "guide_migration", "move", "paused_migration"),
     ("restart", "scale", "guide_cert_manager", "guide_day_two", "guide_applications"),
     ("bad_moments", "upgrade", "failed_writes", "migration_revisions", "guide_old_etcd", "guide_wal_volume"),
-    ("rights", "guide_tutorial", "guide_production", "production_values", "guide_everyday", "guide_security", "lab", "can_run"),
+    ("rights", "guide_tutorial", "guide_production", "production_values", "guide_everyday", "guide_security", "guide_inject", "lab", "can_run"),
 )
 
 

@@ -1,0 +1,160 @@
+"""docs/drop-in.md on pods, while a client writes. With USHER_DROPIN_CHARTS, the real charts run too."""
+import json
+import shutil
+
+import foreign_charts
+import guides
+import pytest
+import yaml
+from production import enable_auth
+from release import ROOT, Release, assert_eventually, assert_writes_continue, claims, read_keys
+
+GUIDE = "docs/drop-in.md"
+REAL = foreign_charts.real_charts()
+
+
+@pytest.fixture(scope="module")
+def images(lab):
+    if REAL:
+        foreign_charts.load_stand_ins(lab)
+
+
+@pytest.fixture
+def user_of(lab, images, namespace, tmp_path):
+    """user_of(chart) returns a user with the plugin and the chart's Secrets, and the release that the user will install."""
+    def begin(chart):
+        (tmp_path / "bin").mkdir()
+        shutil.copy(ROOT / "plugin/kubectl-usher", tmp_path / "bin")
+        env = guides.kubeconfig(tmp_path / "kubeconfig", "default", lab=lab)
+        env["PATH"] = f"{tmp_path / 'bin'}:{env['PATH']}"
+        words = {"CHART": str(chart.path), "NAMESPACE": namespace, "STATEFULSET": chart.statefulset, "IMAGE": "etcd-usher:test"}
+        (tmp_path / "values.yaml").write_text(json.dumps(chart.values))
+        release = Release(lab, namespace, chart.statefulset)
+        release.selector = f"{chart.selector},statefulset.kubernetes.io/pod-name"
+        chart.prepare(release, tmp_path)
+        return guides.Walk(GUIDE, tmp_path, env, words), release
+    return begin
+
+
+def members_of(release):
+    """Name -> ID, or nothing while no member has a quorum."""
+    try:
+        return {member.get("name"): member["ID"] for member in release.members()}
+    except RuntimeError:
+        return {}
+
+
+def wait_for_cluster(release, chart):
+    release.wait_ready(3)
+    release.lab.wait(lambda: members_of(release).keys() == release.pods().keys(), "three members without an agent")
+    if chart.has_auth:
+        enable_auth(release.addresses()[0])
+    return members_of(release)
+
+
+def install(walk, release, chart):
+    release.lab.helm("install", "db", chart.path, "-n", release.namespace, "-f", walk.folder / "values.yaml", "--no-hooks")
+    return wait_for_cluster(release, chart)
+
+
+def pods_with_agent(release):
+    return [name for name, pod in release.pods().items() if any(found["name"] == "usher" for found in pod["spec"].get("initContainers", []))]
+
+
+def lose_volume(release, pod):
+    name, claim = next((name, claim) for name, claim in claims(release).items() if name.endswith(f"-{pod}"))
+    release.kubectl("delete", "pvc", name, "--wait=false")
+    release.end_pods(pod)
+    release.lab.wait(lambda: claims(release).get(name, claim)["metadata"]["uid"] != claim["metadata"]["uid"], f"a new claim {name}")
+
+
+def assert_agent_is_gone(release, members, writer):
+    assert not pods_with_agent(release)
+    assert_eventually(lambda: members_of(release) == members, lambda: f"the members are {members_of(release)}, and were {members}")
+    release.delete_pod(f"{release.name}-0")  # it must not need anything that was deleted
+    assert_writes_continue(writer)
+    writer.stop()
+    for address in release.addresses():
+        release.lab.wait(lambda: members_of_one(release, address), f"{address} serves")
+        assert not set(writer.acknowledged) - read_keys(address)
+    print(f"{len(writer.acknowledged)} writes were acknowledged, and the longest gap was {writer.longest_gap:.1f} s")
+
+
+def members_of_one(release, address):
+    try:
+        return release.members([address])
+    except RuntimeError:
+        return None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["own", *REAL])
+def test_add_scale_lose_a_volume_and_remove(user_of, name):
+    chart = REAL.get(name, foreign_charts.OWN)
+    walk, release = user_of(chart)
+    members = install(walk, release, chart)
+    writer = release.write()
+    if name == "bitnami":
+        walk.run("Bitnami / Check")
+    else:
+        walk.run("Add the agent / Check")
+        assert all(f"{pod} is {int(member):x}" in walk.said for pod, member in members.items())
+        walk.run("Add the agent / Upgrade")
+    assert walk.shell("kubectl usher snapshot verify before.db").returncode == 0
+    release.check(3)
+    assert len(pods_with_agent(release)) == 3 and members_of(release) == members
+
+    release.scale(5).check(5)
+    release.scale(3).check(3)
+    assert members_of(release) == members
+
+    lost = f"{release.name}-1"
+    lose_volume(release, lost)
+    release.check(3)
+    replaced = members_of(release)
+    assert {pod for pod in members if replaced[pod] != members[pod]} == {lost}
+
+    release.scale(5).check(5)  # the values still say 3, as in an upgrade that forgets the post-renderer
+    walk.run("Remove the agent")
+    release.wait_ready(3)
+    assert_agent_is_gone(release, replaced, writer)
+
+
+@pytest.mark.slow
+def test_check_names_what_would_stall_the_rollout(user_of):
+    walk, release = user_of(foreign_charts.OWN)
+    members = install(walk, release, foreign_charts.OWN)
+    release.kubectl("create", "secret", "generic", "wrong", "--from-literal=password=wrong")
+
+    def check(edit="cat", flags=""):
+        done = walk.shell(walk.filled(f"helm -n NAMESPACE template db CHART | {edit} | kubectl usher inject -n NAMESPACE --image IMAGE --check {flags}"))
+        print(done.stdout + done.stderr)
+        return done.returncode, done.stdout
+
+    code, said = check(flags="--password-secret=wrong --snapshot=before.db")
+    assert code == 3 and "(login-refused)" in said and not (walk.folder / "before.db").exists()
+    code, said = check("sed 's/replicas: 3/replicas: 1/; s/local:2380$/local:2390/'")
+    assert code == 3 and "the manifests have 1 replicas, but the StatefulSet has 3" in said
+    assert "no member has the peer URL of db-etcd-2" in said and f"{int(members['db-etcd-2']):x}" in said.split("belong to no pod")[1]
+    assert members_of(release) == members
+    release.lab.wait(lambda: len(release.lab.items("pods", release.namespace)) == 3, "the temporary pod is deleted")
+
+
+@pytest.mark.slow
+@pytest.mark.extended
+def test_a_new_cluster_from_a_plain_file(user_of):
+    walk, release = user_of(foreign_charts.OWN)
+    (walk.folder / "etcd.yaml").write_text(release.lab.helm("template", "db", foreign_charts.OWN.path, "-n", release.namespace))
+    walk.run("Without Helm")
+    release.check(3)
+
+
+@pytest.mark.slow
+@pytest.mark.extended
+def test_the_patches_for_gitops(user_of):
+    walk, release = user_of(foreign_charts.OWN)
+    walk.run("Argo CD and Flux")
+    kustomization = {"resources": ["rendered.yaml", "usher.yaml"], **yaml.safe_load((walk.folder / "patches.yaml").read_text())}
+    (walk.folder / "kustomization.yaml").write_text(json.dumps(kustomization))
+    release.kubectl("apply", "-k", walk.folder)
+    release.check(3)
