@@ -104,7 +104,7 @@ preflight_as() { # ORDINAL
 # These findings are about a member that joins from another site, on this pod's volume, or check_members interprets them.
 is_about_migration() { # NAME
     case $1 in
-        peer-url-taken | client-url-taken | own-url-* | would-replace | other-chart | init-waits | certificate-lacks-host | way-back-not-checked) ;;
+        peer-url-taken | client-url-taken | own-url-* | peer-port-silent | would-replace | other-chart | init-waits | certificate-lacks-host | way-back-not-checked) ;;
         disk-slow | fsync-* | volume-* | quota-* | timing-* | flags-differ | version-one-way | log-may-be-too-old) ;;
         *) return 1 ;;
     esac

@@ -37,11 +37,13 @@ DNS names, and uses nothing that `inject` adds. */}}
   {{ range $set.sidecar.env }}
     {{ if hasKey $own .name }}
       {{ include "inject.push" (list (last $) "env" (dict "name" .name "value" (get $own .name))) }}
-    {{ else if not (has .name (list "USHER_SET_RECORD" "USHER_BOOTSTRAP" "USHER_LEAVE" "USHER_WAL_DIR" "USHER_RESTORE_FROM")) }}
+    {{ else if not (has .name (list "USHER_SET_RECORD" "USHER_BOOTSTRAP" "USHER_LEAVE" "USHER_WAL_DIR" "USHER_RESTORE_FROM" "USHER_LOG_LEVEL")) }}
       {{ include "inject.push" (list (last $) "env" .) }}
     {{ end }}
   {{ end }}
   {{ include "inject.push" (list (last .) "env" (dict "name" "USHER_LEAVE" "value" "never")) }}
+  {{/* Otherwise each command warns that this pod has no token. */}}
+  {{ include "inject.push" (list (last .) "env" (dict "name" "USHER_LOG_LEVEL" "value" "error")) }}
 {{ end }}
 
 {{/* (list SET SPEC CONTAINER): also mounts etcd's peer certificate, which the agent's own container never has. */}}
