@@ -279,6 +279,13 @@ static char *join_args(char **args)
     return script;
 }
 
+/* Bitnami's chart sets this variable for its scripts. etcd logs every unknown ETCD_* variable with its value. */
+static void hide_root_password(const char *program)
+{
+    if (is_etcd(program))
+        (void)unsetenv("ETCD_ROOT_PASSWORD"); /* fails only for an invalid name */
+}
+
 bool rewrite_args(const struct launch_plan *plan, char **args)
 {
     const struct etcd_setting all[] = {
@@ -289,6 +296,7 @@ bool rewrite_args(const struct launch_plan *plan, char **args)
 
     if (!check_no_overrides(args))
         return false;
+    hide_root_password(args[0]);
     if (etcd_config_file(args) != NULL) /* our own etcd.json has all settings */
         return plan->quota_bytes[0] == '\0' || fits_quota(plan, plan->quota_bytes, true);
     if (!match_setting(args, "name", "ETCD_NAME", plan->name, same_text) ||

@@ -110,10 +110,6 @@ def test_bitnami_refuses_a_ca_that_is_not_mounted(helm, dropin):
     refused(helm(dropin, TLS, values), "the mount etcd-client-certs")
 
 
-def test_bitnami_refuses_a_password_that_etcd_would_log(helm):
-    refused(helm("bitnami-11-12", {"usePasswordFiles": False}, values_of("bitnami-11-12")), "log the root password", "Set usePasswordFiles=true")
-
-
 def add_tls(values):
     agent_in(values)["env"].append(CA)
     agent_in(values)["volumeMounts"].append({"name": "etcd-client-certs", "mountPath": "/opt/bitnami/etcd/certs/client"})
@@ -131,6 +127,7 @@ def add_tls(values):
     (OTHER_USER, lambda values: agent_in(values)["securityContext"].pop("runAsUser")),
     (OTHER_USER, lambda values: values.update({"global": {"compatibility": {"openshift": {"adaptSecurityContext": "force"}}}})),
     (OTHER_USER, lambda values: values.update(containerSecurityContext={"enabled": False})),
+    ({"usePasswordFiles": False}, lambda values: None),
     ({"usePasswordFiles": False}, lambda values: values.update(auth={"rbac": {"create": False, "existingSecret": "copy"}})),
     ({}, lambda values: values["initContainers"].insert(0, {"name": "chown", "image": "shell:1", "securityContext": {"runAsUser": 0}})),
     ({}, lambda values: values.update(initContainers=yaml.safe_dump(values["initContainers"], width=1000))),
@@ -141,9 +138,9 @@ def test_bitnami_accepts_a_correct_edit(helm, dropin, own, edit):
     accepted(helm(dropin, own, values))
 
 
-def test_bitnami_checks_differ_only_in_use_password_files():
+def test_both_bitnami_drop_ins_have_the_same_checks():
     new, old = (values_of(dropin)["extraDeploy"][-1].split("\n\n") for dropin in BITNAMI)
-    assert [check for check in new if "usePasswordFiles" not in check] == old
+    assert new == old
 
 
 @pytest.fixture

@@ -78,6 +78,16 @@ def test_never_both_flag_and_variable(bed):
     assert "ETCD_INITIAL_CLUSTER_STATE=existing" in lines
 
 
+@pytest.mark.parametrize("command, is_passed", [(["etcd"], False), (["sh", "-c", "exec etcd"], False), (["entrypoint.sh"], True)])
+def test_only_a_script_gets_the_root_password(bed, command, is_passed):
+    """etcd would log it, but Bitnami's scripts need it."""
+    write_plan(bed)
+    (bed / "entrypoint.sh").symlink_to(bed / "etcd")
+    result = run(bed, *command, env={"ETCD_ROOT_PASSWORD": "secret"})
+    assert result.returncode == 0, result.stderr
+    assert ("ETCD_ROOT_PASSWORD=secret" in result.stdout.splitlines()) == is_passed
+
+
 @pytest.mark.parametrize("args, env", [
     (["--name=other"], {}), (["--name", "other"], {}), ([], {"ETCD_NAME": "other"}), (["--data-dir=/elsewhere"], {}),
     (["--wal-dir=/wal"], {}), (["--initial-advertise-peer-urls=http://127.0.0.9:2380"], {}), (["--force-new-cluster"], {}),

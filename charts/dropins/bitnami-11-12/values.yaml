@@ -200,12 +200,6 @@ extraDeploy:
       {{- end }}
     {{- end }}
 
-    {{- if and (semverCompare ">=11.2.0-0" .Chart.Version) (or $v.auth.rbac.create $v.auth.rbac.enabled) (not $v.usePasswordFiles) }}
-      {{- if not (contains "ETCD_ROOT_PASSWORD" $etcd) }}
-        {{- fail "etcd-usher: with usePasswordFiles=false, etcd would log the root password as an unrecognized variable. Set usePasswordFiles=true" }}
-      {{- end }}
-    {{- end }}
-
     {{- /* A user that the image or OpenShift assigns is unknown here, and is not compared. */}}
     {{- $adapt := toString (((($v.global).compatibility).openshift).adaptSecurityContext) }}
     {{- if not (or (eq $adapt "force") (and (eq $adapt "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1"))) }}
