@@ -48,6 +48,31 @@ jobs:
           NAME: ${{ matrix.part }}
           USHER_ROTATION: ${{ github.run_number }} # four consecutive runs cover every etcd version
 
+  other-charts:
+    name: ${{ matrix.version }} charts of other projects
+    strategy:
+      fail-fast: false
+      matrix:
+        version: [pinned, newest]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init --cgroupns=host
+      volumes: ["/lib/modules:/lib/modules:ro"]
+    env:
+      USHER_DROPIN_CHARTS: /tmp/charts
+      CHART_VERSION: ${{ matrix.version }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: .github/prepare-container
+      - run: tests/tools/download-charts "$CHART_VERSION" "$USHER_DROPIN_CHARTS"
+      - run: make test-charts
+      - run: make test-kube-all KUBE=tests/kube/test_guide_inject.py
+
   images:
     uses: ./.github/workflows/images.yaml
 

@@ -22,7 +22,7 @@ def test_no_action_needs_node_20():
 
 
 def test_the_jobs_that_run_kubernetes_prepare_their_container():
-    for name in ("pull-request/ci", "nightly/check", "nightly/release"):
+    for name in ("pull-request/ci", "nightly/check", "nightly/other-charts", "nightly/release"):
         container, commands = JOBS[name]["container"], [step["run"] for step in JOBS[name]["steps"] if "run" in step]
         assert {"--privileged", "--cgroupns=host"} <= set(container["options"].split()), name
         assert "/lib/modules:/lib/modules:ro" in container["volumes"] and commands[0] == ".github/prepare-container", name
