@@ -112,6 +112,7 @@ is_about_migration() { # NAME
 
 has_preflight_finding() { grep -q "^$1 " <<<"$findings"; } # NAME
 members_in() { awk -v name="$1" 'name == "" || $1 == name { print $3 }' <<<"$findings" | tr , '\n' | grep -vx -- - | sort -u; } # [FINDING]
+has_member() ( preflight_as "$1" && has_preflight_finding peer-url-taken ) # ORDINAL
 
 # Preflight takes the part of the next pod, and then of each existing one. An existing pod's peer URL must be in use.
 check_members() { # FIRST-ORDINAL REPLICAS
@@ -121,7 +122,8 @@ check_members() { # FIRST-ORDINAL REPLICAS
         [ "$severity" = note ] || [ -z "$name" ] || is_about_migration "$name" || report_check "$severity" "$text ($name)"
     done <<<"$findings"
     unmatched=$(members_in '')
-    if [ -z "$unmatched" ]; then
+    # The next pod's findings omit the members that already have an agent.
+    if [ -z "$unmatched" ] && ! has_member "$1"; then
         report_check stop "the agent cannot read the member list. For credentials, pass --password-secret or --client-secret"
         return
     fi

@@ -123,7 +123,7 @@ def test_add_scale_lose_a_volume_and_remove(user_of, name):
 @pytest.mark.slow
 def test_check_names_what_would_stall_the_rollout(user_of):
     walk, release = user_of(foreign_charts.OWN)
-    members = install(walk, release, foreign_charts.OWN)
+    members = install(walk, release, foreign_charts.OWN._replace(has_auth=False))
     release.kubectl("create", "secret", "generic", "wrong", "--from-literal=password=wrong")
 
     def check(edit="cat", flags=""):
@@ -131,6 +131,9 @@ def test_check_names_what_would_stall_the_rollout(user_of):
         print(done.stdout + done.stderr)
         return done.returncode, done.stdout
 
+    code, said = check(flags="--env=USHER_ENABLE_AUTH=true")
+    assert code == 3 and "authentication is disabled" in said
+    enable_auth(release.addresses()[0])
     code, said = check(flags="--password-secret=wrong --snapshot=before.db")
     assert code == 3 and "(login-refused)" in said and not (walk.folder / "before.db").exists()
     code, said = check("sed 's/replicas: 3/replicas: 1/; s/local:2380$/local:2390/'")
@@ -138,6 +141,16 @@ def test_check_names_what_would_stall_the_rollout(user_of):
     assert "no member has the peer URL of db-etcd-2" in said and f"{int(members['db-etcd-2']):x}" in said.split("belong to no pod")[1]
     assert members_of(release) == members
     release.lab.wait(lambda: len(release.lab.items("pods", release.namespace)) == 3, "the temporary pod is deleted")
+
+
+@pytest.mark.slow
+@pytest.mark.extended
+def test_the_check_works_after_the_agent_is_added(user_of):
+    walk, release = user_of(foreign_charts.OWN)
+    members = install(walk, release, foreign_charts.OWN)
+    walk.run("Add the agent / Upgrade")
+    walk.run("Add the agent / Check")
+    assert all(f"{pod} is {int(member):x}" in walk.said for pod, member in members.items())
 
 
 @pytest.mark.slow
