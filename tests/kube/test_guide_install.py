@@ -1,7 +1,8 @@
-"""Runs the install and uninstall commands of docs/kubernetes.md."""
+"""Runs the commands of docs/kubernetes.md that install, uninstall and leave the chart."""
 import guides
 import pytest
-from release import Release
+from release import Release, assert_writes_continue, read_keys
+from test_guide_day_two import Cluster
 
 pytestmark = pytest.mark.slow
 GUIDE = "docs/kubernetes.md"
@@ -19,3 +20,31 @@ def test_reinstalling_resumes_the_cluster(town, namespace, tmp_path):
     walk.run("Install with Helm")
     release.check(3)
     assert release.ids() == member_ids
+
+
+@pytest.mark.parametrize("settings", [
+    "usher.installBy=hook",
+    pytest.param("usher.installBy=container", marks=pytest.mark.extended),
+    pytest.param("usher.installBy=container,usher.mode=plain", marks=pytest.mark.extended),
+])
+def test_the_cluster_continues_without_the_agent(town, namespace, tmp_path, settings):
+    cluster = Cluster(town, namespace, tmp_path).install(settings).use_generated_credentials()
+    release = cluster.release
+    release.check(3)
+    member_ids, writer = release.ids(), release.write()
+
+    cluster.guide(GUIDE).run("Continue without the agent")
+    for pod in release.pods().values():
+        assert [found["name"] for found in pod["spec"].get("initContainers", []) + pod["spec"]["containers"]] == ["etcd"]
+    assert cluster.shell("helm status etcd").returncode != 0
+    cluster.type("kubectl create job renew --from=cronjob/etcd-secrets && kubectl wait --for=condition=complete --timeout=120s job/renew")
+
+    release.delete_pod("etcd-0")  # it must not need anything that was deleted
+    assert_writes_continue(writer)
+    writer.stop()
+    assert release.ids() == member_ids
+    assert not set(writer.acknowledged) - read_keys(release.address("etcd-0"))
+
+    release.scale(4, wait=False)
+    town.wait(lambda: "etcd-3" in release.pods() and release.restarts("etcd-3", "etcd") > 0, "etcd exits on an empty volume", 120)
+    assert "etcd-3" not in release.ready()
