@@ -7,7 +7,7 @@ import guides
 import pytest
 import yaml
 from production import enable_auth
-from release import ROOT, Release, assert_eventually, assert_writes_continue, claims, read_keys
+from release import ROOT, Release, assert_eventually, assert_writes_continue, call, claims, encode, read_keys
 
 GUIDE = "docs/drop-in.md"
 REAL = foreign_charts.real_charts()
@@ -141,6 +141,30 @@ def test_check_names_what_would_stall_the_rollout(user_of):
     assert "no member has the peer URL of db-etcd-2" in said and f"{int(members['db-etcd-2']):x}" in said.split("belong to no pod")[1]
     assert members_of(release) == members
     release.lab.wait(lambda: len(release.lab.items("pods", release.namespace)) == 3, "the temporary pod is deleted")
+
+
+@pytest.mark.slow
+@pytest.mark.extended
+def test_recover_from_a_raised_count_without_the_post_renderer(user_of):
+    walk, release = user_of(foreign_charts.OWN)
+    members = install(walk, release, foreign_charts.OWN)
+    walk.run("Add the agent / Upgrade")
+    release.check(3)
+    old_claims, first = set(claims(release)), f"{release.name}-0"
+    call(release.address(first), "/v3/kv/put", {"key": encode("kept"), "value": encode("x")})
+
+    # Four new pods are a majority of seven, which is the worst case.
+    release.lab.helm("upgrade", "db", foreign_charts.OWN.path, "-n", release.namespace, "--set", "replicas=7")
+    release.wait_rolled().wait_ready(7)
+    release.lab.wait(lambda: members_of_one(release, release.address(first)), f"{first} serves", 120)
+    assert len(members_of_one(release, release.address(first))) == 3
+
+    walk.run("Add the agent / Upgrade")
+    release.check(3)
+    walk.run("If an upgrade forgot the post-renderer / Recover", CLAIM=" ".join(set(claims(release)) - old_claims))
+    release.scale(4).check(4)
+    assert members.items() < members_of(release).items()
+    assert call(release.address(f"{release.name}-3"), "/v3/kv/range", {"key": encode("kept")})["count"] == "1"
 
 
 @pytest.mark.slow
