@@ -39,14 +39,15 @@ enum {
     FOR_SHIP = 1 << 20,
     FOR_FETCH = 1 << 21,
     FOR_APPLY_USERS = 1 << 22,
+    FOR_ENABLE_AUTH = 1 << 23,
     FOR_HISTORY = FOR_UNDELETE | FOR_CHANGES,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
     FOR_ETCD = FOR_AGENT | FOR_ADMIN | FOR_READER, /* commands that connect to etcd */
     /* Commands that need to know the local StatefulSet. */
     FOR_SET = FOR_AGENT | FOR_REMOVE_MEMBER | FOR_MIGRATE | FOR_RESCUE | FOR_REPLACE,
     FOR_PLAN = FOR_AGENT | FOR_CLIENT,
-    FOR_VOLUME =
-        FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES | FOR_HISTORY | FOR_SHIP, /* commands that use the data directory */
+    /* Commands that use the data directory. */
+    FOR_VOLUME = FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES | FOR_HISTORY | FOR_SHIP | FOR_ENABLE_AUTH,
     FOR_STORE =
         FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY | FOR_SHIP | FOR_FETCH, /* commands that write or read snapshots in S3 */
     /* Commands that can print their result as JSON. */

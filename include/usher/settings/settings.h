@@ -193,6 +193,7 @@ enum settings_command {
     SETTINGS_FOR_SHIP,
     SETTINGS_FOR_FETCH,
     SETTINGS_FOR_APPLY_USERS,
+    SETTINGS_FOR_ENABLE_AUTH,
 };
 
 /* Reads the settings of `command` from argv, which starts with the subcommand's name, and from `environment`, a
