@@ -57,6 +57,18 @@ static size_t next_word(const char **at)
     return strspn(*at, WORD);
 }
 
+/* In "age1a # one, age1b # two", the second key may be a recipient, or a retired key that must not decrypt anything. */
+static bool comment_has_key(const char *line)
+{
+    const char *end = line + strcspn(line, "\r\n");
+    unsigned char key[AGE_KEY_BYTES];
+
+    for (const char *at = line + strcspn(line, "#"); at < end; at++)
+        if (decode(at, strspn(at, WORD), "age", key))
+            return true;
+    return false;
+}
+
 bool age_public_keys_parse(const char *text, struct age_keys *out, struct usher_error *err)
 {
     struct age_keys keys = {0};
@@ -68,6 +80,11 @@ bool age_public_keys_parse(const char *text, struct age_keys *out, struct usher_
             return usher_error_set(err,
                                    "public keys as `age-keygen -y` prints them (age1..., 62 characters), but key %zu "
                                    "is mistyped, or is an SSH, plugin or post-quantum key",
+                                   keys.count);
+        if (comment_has_key(text))
+            return usher_error_set(err,
+                                   "public keys outside comments, but the # after key %zu hides another key. Put that "
+                                   "key on a line of its own, or delete it",
                                    keys.count);
     }
     if (keys.count == 0)

@@ -91,6 +91,14 @@ def test_snapshots_of_age_are_read(bed, check, key, other):
     assert check(plain, bed.folder / "absent")["code"] == 0  # the key is not needed
 
 
+def test_a_comment_does_not_hide_a_recipient(bed, key, other):
+    def is_refused(recipients):
+        return "hides another key" in subprocess.run([USHER, "snapshot", f"file:{bed.folder}", "--list", f"--snapshot-recipients={recipients}"],
+                                                     env={}, capture_output=True, text=True, timeout=60).stderr
+    assert is_refused(f"{key.public} # first, {other.public} # second")
+    assert not is_refused(f"{key.public} # first\n# retired: {other.public}\n")
+
+
 def test_key_files_as_people_save_them(bed, check, key, other):
     content, file = age(snapshot(), "-r", key.public), bed.folder / "saved"
     windows = key.text.replace("\n", "\r\n")
@@ -101,7 +109,7 @@ def test_key_files_as_people_save_them(bed, check, key, other):
     assert check(content, "/dev/stdin", given=(other.text + key.text).encode())["code"] == 0
     mistyped = key.private[:-1] + ("Q" if key.private[-1] != "Q" else "P")
     for saved, reason, words in [(other.text, "wrong", "none match"), (f"# {key.private}\n{other.text}", "wrong", "none match"), ("", "missing", "no line"),
-                                 (key.public, "missing", "public key"), (mistyped, "missing", "mistyped"), ("x" * 100_000, "missing", "no line")]:
+                                 (key.public, "missing", "passphrase are not read"), (mistyped, "missing", "mistyped"), ("x" * 100_000, "missing", "no line")]:
         file.write_text(saved)
         result = check(content, file)
         assert result["reason"] == f"snapshot-key-{reason}" and words in result["message"] and "--decryption-key" in result["message"], result

@@ -48,8 +48,8 @@ static bool read_keys(int fd, bool stops_at_key, const struct store_limits *limi
     }
     OPENSSL_cleanse(line, sizeof line);
     return is_good && (keys->count > 0 ||
-                       usher_error_set(err, "it has no line that starts with AGE-SECRET-KEY-1 (a public key cannot "
-                                            "decrypt; SSH keys and key files with a passphrase are not read)"));
+                       usher_error_set(err, "it has no line that starts with AGE-SECRET-KEY-1. A public key cannot "
+                                            "decrypt, and SSH keys and key files with a passphrase are not read"));
 }
 
 static bool read_input(const struct store_limits *limits, struct age_keys *keys, struct usher_error *err)
@@ -90,6 +90,7 @@ bool decryption_key_read(const char *key_file, const struct store_limits *limits
 {
     bool is_input = strcmp(key_file, "-") == 0, is_regular = false;
     struct usher_error why = {0};
+    char cause[MESSAGE_BYTES / 4];
 
     *out = kept;
     if (kept.count > 0)
@@ -98,7 +99,8 @@ bool decryption_key_read(const char *key_file, const struct store_limits *limits
         usher_error_set(err, "no private key was given");
     } else if (!(is_input ? read_input(limits, out, &why) : read_file(key_file, limits, out, &is_regular, &why))) {
         usher_error_set(err, "cannot read a private key from %s", is_input ? "standard input" : key_file);
-        usher_error_seen(err, "%.*s", (int)message_parts(&why.message).headline.bytes, why.text);
+        message_quote(&why.message, cause, sizeof cause);
+        usher_error_seen(err, "%s", cause);
     } else {
         if (!is_regular && atexit(erase_kept) == 0)
             kept = *out;

@@ -22,8 +22,8 @@ static const struct {
 } by_response[] = {
     {"InvalidAccessKeyId", 0, "%h does not recognize the access key ID",
      "check AWS_ACCESS_KEY_ID, and that it belongs to this server"},
-    {"SignatureDoesNotMatch", 0, "the secret access key does not match the access key ID",
-     "check AWS_SECRET_ACCESS_KEY"},
+    {"SignatureDoesNotMatch", 0, "%h rejects the signature of the request",
+     "check AWS_SECRET_ACCESS_KEY. If it is correct, check that no proxy changes the Host header or the path"},
     {"ExpiredToken", 0, "the session token for S3 has expired", "provide new credentials"},
     {"InvalidToken", 0, "the session token does not match the S3 credentials",
      "check AWS_SESSION_TOKEN: only temporary credentials have one"},
