@@ -33,6 +33,18 @@ def test_a_site_that_returns_without_a_quorum_is_told_to_join(bed, deploy):
     assert_replaced(original, west.pods + east.pods, has=["kept"])
 
 
+def test_a_repeated_join_while_the_other_site_restarts_stops_nothing(bed, deploy):
+    west, east = deploy_two_sites(bed, deploy, 1, 1)
+    put_on_disk(west.pods + east.pods, "kept")
+    rescue_without(west, east)
+    east.return_nodes(*east.pods)
+    assert east.kubectl.usher("restore", "--join", "--yes").outcome == COMPLETE
+    west.lose_nodes(*west.pods)
+    assert east.kubectl.usher("restore", "--join", "--yes").outcome == (3, "restore-repeated")
+    west.return_nodes(*west.pods)
+    wait_until(lambda: unless_refused(lambda: put(west.pods[0], "later")), "the cluster serves again")
+
+
 def test_two_successors_are_a_split_brain_and_one_joins_the_other(bed, deploy):
     west, east = deploy_two_sites(bed, deploy, 1, 1)
     pods = west.pods + east.pods

@@ -184,13 +184,14 @@ static bool has_cluster_to_join(const struct restore_facts *facts)
            (members->relative_count > 0 && !cluster_id_equals(facts->joins, facts->local->record->cluster));
 }
 
-/* Without a quorum, a second request would discard the writes since the first. A second --join only waits. */
+/* Without a quorum, a second request would discard the writes since the first. A second --join would stop this site
+ * for a restore that nobody is going to make. */
 static bool may_have_restored_cluster(const struct restore_facts *facts)
 {
     enum restore_phase phase = set_record_restore_phase(facts->local->record);
 
     return (phase == RESTORE_PHASE_JOINING || phase == RESTORE_PHASE_COMPLETE) &&
-           (restore_has_quorum(facts) || (facts->mode != RESTORE_BY_JOINING && restore_may_be_interrupted(facts)));
+           (restore_has_quorum(facts) || facts->mode == RESTORE_BY_JOINING || restore_may_be_interrupted(facts));
 }
 
 /* The step if the record has a request that is in progress, or that this command repeats. Else STEP_UNKNOWN. */
