@@ -35,11 +35,14 @@ struct shipping_memory {
     uint64_t reported_failures;
     bool is_stopping;
     bool is_tentative; /* it tries to continue a snapshot from before the first segment, which is no gap if it fails */
-    int64_t active_at_ms, retry_at_ms;
+    int64_t active_at_ms, retry_at_ms, needed_at_ms;
     struct message failure, warning;
+    uint64_t before_gap; /* the last revision before those that it skipped at its start; 0 = none, or reported */
+    struct message gap;
 
     /* -- unscheduled snapshots -- */
-    uint64_t auth_revision, auth_before_snapshot, snapshots_taken;
+    struct auth_state auth, auth_before_snapshot;
+    uint64_t snapshots_taken;
     int64_t read_auth_at_ms, snapshot_at_ms;
 };
 
@@ -83,6 +86,7 @@ static void ask(struct shipping_memory *memory, const struct iteration *iteratio
         merge(memory, reported[i].changes.progress);
         others->of[others->count].id = list->members[i].id;
         others->of[others->count].can_ship = reported[i].changes.can_ship;
+        others->of[others->count].has_queue = reported[i].changes.has_queue;
         others->of[others->count++].is_shipping = reported[i].changes.is_shipping;
     }
 }
@@ -131,7 +135,8 @@ static void save(struct shipping_memory *memory, const struct iteration *iterati
     struct usher_error err = {0};
 
     if (progress->shipped == saved->shipped && progress->restorable == saved->restorable &&
-        progress->auth_revision == saved->auth_revision && progress->has_diverged == saved->has_diverged)
+        progress->auth.revision == saved->auth.revision && progress->auth.is_enabled == saved->auth.is_enabled &&
+        progress->has_diverged == saved->has_diverged)
         return;
     memory->saved = *progress;
     if (!shipping_file_write(iteration->usher->settings->data_dir, iteration->cluster, memory->status.report.location,
@@ -181,27 +186,42 @@ static void poll_shipper(struct shipping_memory *memory, const struct iteration 
         memory->facts.unwatchable = shipper->position;
         log_message(LOG_LEVEL_INFO, NULL, &err.message);
     } else if (has_failed && !memory->is_stopping) {
-        shipper->is_failing = true;
         note_failure(memory, iteration, state == JOB_FAILED ? &err.message : &reported.failure);
     }
     shipper->is_running = state == JOB_RUNNING;
+    shipper->is_failing = reported.is_failing;
+    shipper->queued = reported.queued;
+    if (!shipper->is_failing || !member_id_is_known(shipping_other_shipper(&memory->others)))
+        memory->needed_at_ms = now_ms;
+    shipper->replaced_ms = now_ms - memory->needed_at_ms;
     shipper->stuck_ms = now_ms - memory->active_at_ms;
 }
 
 /* A run that never got its snapshot belongs to the gap before it. */
-static void note_gap(const struct shipping_memory *memory, const struct iteration *iteration, uint64_t after)
+static void note_skipped(struct shipping_memory *memory, uint64_t after)
 {
     const struct shipping_progress *progress = &memory->facts.progress;
-    struct message message;
 
     if (after == progress->shipped || progress->shipped == 0 || memory->is_tentative ||
         shipping_lacks_snapshot(progress))
         return;
-    message_set_reason(&message, REASON_SHIPPING_GAP);
-    message_seen(&message, "revisions %" PRIu64 " to %" PRIu64 " were not uploaded: %s", progress->shipped + 1, after,
+    memory->before_gap = progress->shipped;
+    message_set_reason(&memory->gap, REASON_SHIPPING_GAP);
+    message_seen(&memory->gap, "revisions %" PRIu64 " to %" PRIu64 " were not uploaded: %s", progress->shipped + 1,
+                 after,
                  progress->shipped <= memory->facts.unwatchable ? "etcd no longer has all of them"
                                                                 : "reading so many would delay etcd's clients");
-    usher_warn(iteration->usher, REASON_SHIPPING_GAP, "ContinuousBackupGap", &message);
+}
+
+static void report_gap(struct shipping_memory *memory, const struct iteration *iteration)
+{
+    enum tri is_gap = memory->before_gap > 0 ? shipping_is_gap(&memory->facts, memory->before_gap) : TRI_UNKNOWN;
+
+    if (is_gap != TRI_UNKNOWN)
+        memory->before_gap = 0;
+    if (is_gap != TRI_YES)
+        return;
+    usher_warn(iteration->usher, REASON_SHIPPING_GAP, "ContinuousBackupGap", &memory->gap);
     iteration->usher->counters.shipping_gaps++;
 }
 
@@ -214,19 +234,19 @@ static void start(struct shipping_memory *memory, const struct iteration *iterat
 
     id_to_hex(iteration->cluster.value, cluster);
     snprintf(revision, sizeof revision, "%" PRIu64, after);
-    if (!world->jobs.start(world->self, &ship_job, arguments, SHIPPER_LIFE_MS + SHIPPING_UPLOAD_MS, &err)) {
+    if (!world->jobs.start(world->self, &ship_job, arguments, 0, &err)) {
         note_failure(memory, iteration, &err.message);
         return;
     }
     log_line(memory->failure.text[0] == '\0' ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG, reason_name(REASON_SHIPPING_OURS),
              "%s, after revision %" PRIu64, reason_sentence(REASON_SHIPPING_OURS), after);
-    note_gap(memory, iteration, after);
+    note_skipped(memory, after);
     memory->is_tentative = memory->facts.progress.shipped == 0 && after < memory->facts.revision;
     merge(memory, (struct shipping_progress){.from = after, .shipped = after});
     memory->facts.shipper = (struct shipper_facts){.is_running = true, .position = after};
     memory->started_after = after;
     memory->reported_failures = 0;
-    memory->active_at_ms = now_ms;
+    memory->active_at_ms = memory->needed_at_ms = now_ms;
     memory->is_stopping = false;
 }
 
@@ -250,12 +270,29 @@ static void act(struct shipping_memory *memory, const struct iteration *iteratio
 }
 
 /* --- snapshots --- */
+/* Authentication needs the user root, and disabling it raises the revision, so the second request is rare. */
+static void read_auth(struct shipping_memory *memory, const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+    const struct world *world = usher->world;
+    struct disk_counters counters = {0};
+
+    world->etcd.read_disk_counters(world->self, usher->settings->local_endpoint, usher_deadline(usher, ASK_MS),
+                                   &counters);
+    if (!member_id_equals(counters.member, iteration->id))
+        return;
+    if (counters.auth_revision != memory->auth.revision)
+        memory->auth = (struct auth_state){.revision = counters.auth_revision};
+    if (memory->auth.revision > INITIAL_AUTH_REVISION && !memory->auth.is_enabled)
+        memory->auth.is_enabled = world->maintenance.auth_is_enabled(world->self, usher->settings->local_endpoint,
+                                                                     usher_deadline(usher, ASK_MS)) == TRI_YES;
+}
+
 /* A snapshot contains the users and roles that were seen before it began. */
 static void follow_snapshots(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct usher *usher = iteration->usher;
     const struct task_status *reported = iteration_last_status(iteration);
-    struct disk_counters counters = {0};
 
     if (cluster_id_is_known(iteration->cluster) &&
         schedule_is_current(&reported->last_snapshot, iteration->cluster, &usher->record))
@@ -263,24 +300,20 @@ static void follow_snapshots(struct shipping_memory *memory, const struct iterat
     if (usher->counters.snapshots_taken != memory->snapshots_taken) {
         memory->snapshots_taken = usher->counters.snapshots_taken;
         memory->snapshot_at_ms = now_ms;
-        merge(memory, (struct shipping_progress){.auth_revision = memory->auth_before_snapshot});
+        merge(memory, (struct shipping_progress){.auth = memory->auth_before_snapshot});
     }
     if (memory->facts.revision > 0 && (memory->facts.shipper.is_running || memory->read_auth_at_ms == 0) &&
-        iteration_is_due(iteration, &memory->read_auth_at_ms, memory->facts.every_ms)) {
-        usher->world->etcd.read_disk_counters(usher->world->self, usher->settings->local_endpoint,
-                                              usher_deadline(usher, ASK_MS), &counters);
-        if (member_id_equals(counters.member, iteration->id))
-            memory->auth_revision = counters.auth_revision;
-    }
+        iteration_is_due(iteration, &memory->read_auth_at_ms, memory->facts.every_ms))
+        read_auth(memory, iteration);
     if (!reported->is_taking_snapshot)
-        memory->auth_before_snapshot = memory->auth_revision;
+        memory->auth_before_snapshot = memory->auth;
 }
 
 static bool wants_snapshot(const struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     int64_t age_s = (int64_t)time(NULL) - iteration_last_status(iteration)->last_snapshot.at_s;
 
-    return shipping_wants_snapshot(&memory->facts, memory->auth_revision,
+    return shipping_wants_snapshot(&memory->facts, memory->auth,
                                    memory->snapshot_at_ms == 0 ? INT64_MAX : now_ms - memory->snapshot_at_ms,
                                    age_s * 1000);
 }
@@ -326,6 +359,7 @@ static void describe(struct shipping_memory *memory, int64_t now_ms)
     status->report.progress = facts->progress;
     status->report.can_ship = shipping_can_ship(facts) && facts->progress.restorable > 0;
     status->report.is_shipping = shipping_is_shipping(facts) && !memory->is_stopping;
+    status->report.has_queue = shipping_has_queue(facts);
     status->shipper = status->report.is_shipping ? facts->ours : shipping_other_shipper(&memory->others);
     status->lag_ms = shipping_lag_update(&memory->lag, facts, now_ms);
     status->is_late = shipping_is_late(status->lag_ms, facts->every_ms);
@@ -364,6 +398,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     facts->vacant_ms = now_ms - memory->occupied_at_ms;
     facts->is_pausing = now_ms < memory->retry_at_ms;
     act(memory, iteration, now_ms);
+    report_gap(memory, iteration);
     iteration_request_snapshot(iteration, wants_snapshot(memory, iteration, now_ms));
     save(memory, iteration);
     describe(memory, now_ms);

@@ -10,19 +10,21 @@ enum { FILE_BYTES = 1024 };
 
 json_t *shipping_progress_new(const struct shipping_progress *progress)
 {
-    return json_pack("{sI sI sI sI sb}", "restorable_revision", (json_int_t)progress->restorable, "uploaded_after",
+    return json_pack("{sI sI sI sI sb sb}", "restorable_revision", (json_int_t)progress->restorable, "uploaded_after",
                      (json_int_t)progress->from, "uploaded_revision", (json_int_t)progress->shipped, "auth_revision",
-                     (json_int_t)progress->auth_revision, "has_diverged", progress->has_diverged);
+                     (json_int_t)progress->auth.revision, "has_auth", progress->auth.is_enabled, "has_diverged",
+                     progress->has_diverged);
 }
 
 bool shipping_progress_read(const json_t *object, struct shipping_progress *out)
 {
-    struct shipping_progress progress = {.has_diverged = json_is_true(json_object_get(object, "has_diverged"))};
+    struct shipping_progress progress = {.auth.is_enabled = json_is_true(json_object_get(object, "has_auth")),
+                                         .has_diverged = json_is_true(json_object_get(object, "has_diverged"))};
 
     if (!json_is_object(object) || !json_read_count(object, "restorable_revision", &progress.restorable) ||
         !json_read_count(object, "uploaded_after", &progress.from) ||
         !json_read_count(object, "uploaded_revision", &progress.shipped) ||
-        !json_read_count(object, "auth_revision", &progress.auth_revision) || progress.from > progress.shipped ||
+        !json_read_count(object, "auth_revision", &progress.auth.revision) || progress.from > progress.shipped ||
         (progress.from == 0 && progress.shipped > 0))
         return false;
     *out = progress;

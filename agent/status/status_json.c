@@ -285,6 +285,7 @@ static json_t *changes_object(const struct published_status *published)
     put(&value, "uploaded_by", json_id_or_null(changes->shipper.value));
     put(&value, "can_upload", json_boolean(changes->report.can_ship));
     put(&value, "is_uploading", json_boolean(changes->report.is_shipping));
+    put(&value, "has_queue", json_boolean(changes->report.has_queue));
     put(&value, "failures", count_of(published->counters.shipping_failures));
     put(&value, "gaps", count_of(published->counters.shipping_gaps));
     return value;

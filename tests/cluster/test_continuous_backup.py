@@ -149,7 +149,7 @@ def test_one_member_uploads_every_change(bed, s3):
     assert total([pod], "gaps") == 0
 
 
-def test_an_outage_of_the_store_and_a_compaction_leave_a_reported_gap(bed, s3):
+def test_a_lost_queue_and_a_compaction_leave_a_reported_gap(bed, s3):
     pod, = start(bed, secure_pods(bed, s3, 1))
     s3.refuse, before = UNAVAILABLE, changes(pod)["restorable_revision"]
     put(pod, "retried")
@@ -160,10 +160,11 @@ def test_an_outage_of_the_store_and_a_compaction_leave_a_reported_gap(bed, s3):
     call(pod.client, "/v3/kv/put", {"key": b64(b"deleted")})
     compacted = call(pod.client, "/v3/kv/deleterange", {"key": b64(b"retried")})["header"]["revision"]
     call(pod.client, "/v3/kv/compaction", {"revision": compacted, "physical": True}, timeout=30)
+    os.kill(shipper_pid(pod), signal.SIGKILL)
     count, s3.refuse = len(snapshots(s3)), None
     await_backup([pod])
     assert total([pod], "gaps") == 1 and len(snapshots(s3)) > count
-    assert f"revisions {before + 2} to " in log_of(pod, "changes-gap")[0]["seen"]
+    assert f"revisions {before + 1} to " in log_of(pod, "changes-gap")[0]["seen"]
     await_backup([pod])
     assert_restorable(bed, s3, pod)
     assert "continuous" not in warnings_of(pod)
@@ -209,7 +210,7 @@ def test_handovers_lose_nothing(bed, s3):
     hung = await_backup(pods)
     pid = shipper_pid(hung)
     os.kill(pid, signal.SIGSTOP)
-    assert await_backup(pods) is not hung
+    wait_until(lambda: await_backup(pods) is not hung, "another member takes over", LIMIT_S)  # the one that stops may upload the first write
     wait_until(lambda: pid not in children(hung), "the hung shipper is killed")
 
     leaving = await_backup(pods)
@@ -271,6 +272,22 @@ def test_changed_users_credentials_and_location(bed, s3):
     await_backup([pod])
     await_backup([pod])
     assert_restorable(bed, s3, pod, location="s3://backups/moved")
+
+
+@pytest.mark.slow
+def test_enabling_authentication_is_backed_up(bed, s3):
+    folder = bed.folder / "backups"
+    pod, = plain_pods(bed, folder, 1)
+    (bed.folder / "password").write_text(PASSWORD)
+    pod.flags |= {"user": "root", "password-file": bed.folder / "password"}
+    await_backup([pod.start_and_wait()])
+    for path, body in ("user/add", {"name": "root", "password": PASSWORD}), ("role/add", {"name": "root"}), ("user/grant", {"user": "root", "role": "root"}):
+        call(pod.client, f"/v3/auth/{path}", body, timeout=30)
+    wait_until(lambda: changes(pod)["auth_revision"] == 4, lambda: changes(pod), LIMIT_S)
+    count = len(list(folder.glob("etcd-2*")))
+
+    call(pod.client, "/v3/auth/enable", {}, timeout=30)
+    wait_until(lambda: len(list(folder.glob("etcd-2*"))) > count and changes(pod)["has_auth"], "another snapshot", LIMIT_S)
 
 
 @pytest.mark.slow

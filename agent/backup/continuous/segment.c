@@ -10,11 +10,9 @@
 #include "usher/backup/store/location.h"
 #include "usher/volume/field_stream.h"
 
-#define FOLDER_PREFIX "changes-"
-
 void segment_folder_write(struct cluster_id cluster, char out_text[SEGMENT_NAME_BYTES])
 {
-    snprintf(out_text, SEGMENT_NAME_BYTES, FOLDER_PREFIX "%016" PRIx64, cluster.value);
+    snprintf(out_text, SEGMENT_NAME_BYTES, SEGMENT_FOLDER_PREFIX "%016" PRIx64, cluster.value);
 }
 
 void segment_name_write(const struct segment_name *name, char out_text[SEGMENT_NAME_BYTES])
@@ -23,13 +21,18 @@ void segment_name_write(const struct segment_name *name, char out_text[SEGMENT_N
              name->first, name->last, name->time / 1000000, name->time % 1000000, name->is_encrypted ? ".age" : "");
 }
 
+void segment_name_start(uint64_t first, char out_text[SEGMENT_NAME_BYTES])
+{
+    snprintf(out_text, SEGMENT_NAME_BYTES, "%019" PRIu64, first);
+}
+
 bool segment_folder_read(const char *text, struct cluster_id *out)
 {
     struct cluster_id cluster = {0};
     char again[SEGMENT_NAME_BYTES];
 
-    if (strncmp(text, FOLDER_PREFIX, strlen(FOLDER_PREFIX)) != 0 ||
-        !id_from_hex(text + strlen(FOLDER_PREFIX), &cluster.value))
+    if (strncmp(text, SEGMENT_FOLDER_PREFIX, strlen(SEGMENT_FOLDER_PREFIX)) != 0 ||
+        !id_from_hex(text + strlen(SEGMENT_FOLDER_PREFIX), &cluster.value))
         return false;
     segment_folder_write(cluster, again);
     if (strcmp(again, text) != 0)
@@ -74,6 +77,7 @@ struct segment_parser {
     uint64_t previous_field; /* 0 = none yet */
     uint64_t revision, position, count;
     int64_t time_ms, lease;
+    bool is_late;
 };
 
 static bool take_change(struct segment_parser *parser, const struct field *field, struct usher_error *err)
@@ -95,6 +99,7 @@ static bool take_change(struct segment_parser *parser, const struct field *field
         change = (struct change){.revision = change.revision, .key = change.key, .is_delete = true};
     change.position = parser->position;
     change.time_ms = parser->time_ms;
+    change.is_late = parser->is_late;
     parser->revision = change.revision;
     parser->count++;
     return parser->sink->take(parser->sink->self, &change, err);
@@ -127,6 +132,8 @@ static bool take_field(void *self, const struct field *field, struct usher_error
 
     if (!is_in_place(parser->previous_field, field))
         return usher_error_set(err, "the segment is malformed: field %" PRIu64 " is unexpected", field->number);
+    if (field->number == SEGMENT_FIELD_TIME)
+        parser->is_late = parser->previous_field == SEGMENT_FIELD_TIME;
     parser->previous_field = field->number;
     switch (field->number) {
     case SEGMENT_FIELD_FORMAT:

@@ -5,6 +5,8 @@
 #include "usher/cluster/ids.h"
 #include "usher/volume/change.h"
 
+#define SEGMENT_FOLDER_PREFIX "changes-"
+
 enum { SEGMENT_NAME_BYTES = 80 };
 
 struct segment_name {
@@ -15,7 +17,9 @@ struct segment_name {
 
 void segment_folder_write(struct cluster_id cluster, char out_text[SEGMENT_NAME_BYTES]);
 void segment_name_write(const struct segment_name *name, char out_text[SEGMENT_NAME_BYTES]);
-/* These two return false for any text that the functions above do not write. */
+/* The text that sorts directly before the names of the segments that begin at the revision `first`. */
+void segment_name_start(uint64_t first, char out_text[SEGMENT_NAME_BYTES]);
+/* These two return false for any text that the _write functions do not write. */
 bool segment_folder_read(const char *text, struct cluster_id *out);
 bool segment_name_read(const char *text, struct segment_name *out);
 
@@ -46,8 +50,8 @@ void segment_writer_free(struct segment_writer *writer); /* accepts NULL */
 /* Add a lease to each segment that uses it, before the first such change, unless its TTL is unknown. */
 USHER_MUST_CHECK bool segment_writer_add_lease(struct segment_writer *writer, int64_t lease, int64_t ttl_s,
                                                struct usher_error *err);
-/* Reads `revision`, `is_delete` and `time_ms`, and a delete's `key` or a put's `record`. Fails if a revision is
- * skipped, or rather than leave less than ATOMIC_FILE_SPARE_BYTES free on the volume. */
+/* Reads `revision`, `is_delete`, `time_ms` and `is_late`, and a delete's `key` or a put's `record`. Fails if a revision
+ * is skipped, or rather than leave less than ATOMIC_FILE_SPARE_BYTES free on the volume. */
 USHER_MUST_CHECK bool segment_writer_add(struct segment_writer *writer, const struct change *change,
                                          struct usher_error *err);
 uint64_t segment_writer_bytes(const struct segment_writer *writer); /* so far; 0 = the segment is empty */

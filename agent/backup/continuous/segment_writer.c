@@ -21,6 +21,7 @@ struct segment_writer {
     uint64_t bytes, checked_bytes, count;
     uint64_t first, last;
     int64_t time_ms;
+    bool is_late;
 };
 
 struct segment_writer *segment_writer_new(struct cluster_id cluster, const char *directory, struct usher_error *err)
@@ -113,6 +114,17 @@ bool segment_writer_add_lease(struct segment_writer *writer, int64_t lease, int6
     return check_file(writer, err);
 }
 
+/* The times never decrease, even if the clock is set back. Readers that do not know late changes keep the second of
+ * the two fields. */
+static void put_time(struct segment_writer *writer, const struct change *change)
+{
+    writer->time_ms = change->time_ms > writer->time_ms ? change->time_ms : writer->time_ms;
+    writer->is_late = change->is_late;
+    if (change->is_late)
+        put_head(writer, SEGMENT_FIELD_TIME, WIRE_VARINT, 0);
+    put_head(writer, SEGMENT_FIELD_TIME, WIRE_VARINT, (uint64_t)writer->time_ms);
+}
+
 bool segment_writer_add(struct segment_writer *writer, const struct change *change, struct usher_error *err)
 {
     bool is_first = writer->count == 0;
@@ -121,11 +133,9 @@ bool segment_writer_add(struct segment_writer *writer, const struct change *chan
         return usher_error_set(err, "revision %" PRIu64 " follows %" PRIu64, change->revision, writer->last);
     if (!begin_if_empty(writer, err))
         return false;
-    /* A revision has one time, and the times never decrease, even if the clock is set back. */
-    if (is_first || (change->revision != writer->last && change->time_ms > writer->time_ms)) {
-        writer->time_ms = change->time_ms > writer->time_ms ? change->time_ms : writer->time_ms;
-        put_head(writer, SEGMENT_FIELD_TIME, WIRE_VARINT, (uint64_t)writer->time_ms);
-    }
+    if (is_first || (change->revision != writer->last && /* a revision has one time */
+                     (change->time_ms > writer->time_ms || change->is_late != writer->is_late)))
+        put_time(writer, change);
     if (change->is_delete) {
         put_head(writer, SEGMENT_FIELD_DELETE, WIRE_BYTES,
                  2 + varint_bytes(change->key.bytes) + change->key.bytes + varint_bytes(change->revision));

@@ -4,23 +4,23 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
-#include "backup/store/objects.h"
-#include "segment.h"
+#include "backup/rules/arrival.h"
 #include "shipper_report.h"
+#include "upload_queue.h"
 #include "usher/admin/admin.h"
 #include "usher/backup/entry_points.h"
-#include "usher/backup/rules/shipping_decision.h"
+#include "usher/backup/rules/timeline_plan.h"
 #include "usher/client/etcd/etcd_watch.h"
 #include "usher/util/json_fields.h"
+#include "usher/volume/data_dir.h"
 
 enum {
     FIRST_SEGMENT_MS = 1000, /* after a handover, the backup is behind already */
     LEASE_CALL_MS = 10 * 1000,
-    RETRY_MAX_MS = 30 * 1000,
+    SIGNAL_CHECK_MS = 200,
     KNOWN_LEASES = 16 * 1024,
+    QUEUE_SHARE = 4, /* the queue takes at most this fraction of the space that is left for etcd */
 };
 
 struct known_lease {
@@ -32,22 +32,41 @@ struct known_lease {
 struct shipper {
     const struct admin_command *admin;
     struct cluster_id cluster;
-    struct store *store;
-    struct segment_writer *writer;
-    uint64_t shipped, received; /* the last revision that is uploaded, and the last that is complete */
+    uint64_t queued, received; /* the last revision of a closed segment, and the last that is complete */
     bool is_within_revision;
-    uint64_t segment; /* counts from 1 */
-    struct deadline close_by, exit_by;
-    int64_t interval_ms;
-    struct segment_file closed; /* bytes 0 = none waits for its upload */
-    bool has_failed;
+    struct segment_writer *writer; /* of the open segment; NULL = it has no change yet */
+    uint64_t segment;              /* counts from 1 */
+    struct deadline close_by, read_at, exit_by;
+    int64_t interval_ms, time_ms; /* the time of the last change */
+    struct arrival_reads reads;
+    struct upload_queue *queue;
+    struct upload_state uploads;
+    bool has_failed; /* to close a segment */
     struct usher_error failure;
-    struct shipper_report report;
-    struct etcd_client watcher, lease_reader; /* a watch's callbacks cannot use its client */
-    struct known_lease leases[KNOWN_LEASES];  /* a cache, by hash */
+    struct etcd_client watcher, reader;      /* a watch's callbacks cannot use its client */
+    struct known_lease leases[KNOWN_LEASES]; /* a cache, by hash */
 };
 
-/* --- leases --- */
+/* --- reads beside the watch --- */
+/* A failed read only leaves the next changes without a measured time. */
+static void read_revision(struct shipper *shipper)
+{
+    struct plain_response response = {0};
+    int64_t began_ms = monotonic_ms();
+    const char *revision;
+    json_t *root;
+
+    etcd_client_plain_call(&shipper->reader, shipper->admin->settings->local_endpoint, "/v3/kv/range",
+                           "{\"key\":\"AA==\",\"count_only\":true}", deadline_in_ms(ARRIVAL_READ_MS), &response);
+    root = response.status == 200 ? json_loads(bounded_text_c(&response.text), 0, NULL) : NULL;
+    revision = json_get_text(json_object_get(root, "header"), "revision");
+    if (revision != NULL)
+        arrival_note_read(&shipper->reads, strtoull(revision, NULL, 10), began_ms);
+    shipper->read_at = deadline_in_ms(ARRIVAL_READ_MS);
+    json_decref(root);
+    bounded_text_done(&response.text);
+}
+
 static bool read_ttl(struct shipper *shipper, int64_t lease, int64_t *out_ttl_s, struct usher_error *err)
 {
     struct plain_response response = {0};
@@ -57,8 +76,8 @@ static bool read_ttl(struct shipper *shipper, int64_t lease, int64_t *out_ttl_s,
     bool is_read;
 
     snprintf(body, sizeof body, "{\"ID\":\"%" PRId64 "\"}", lease);
-    etcd_client_plain_call(&shipper->lease_reader, shipper->admin->settings->local_endpoint, "/v3/kv/lease/timetolive",
-                           body, deadline_in_ms(LEASE_CALL_MS), &response);
+    etcd_client_plain_call(&shipper->reader, shipper->admin->settings->local_endpoint, "/v3/kv/lease/timetolive", body,
+                           deadline_in_ms(LEASE_CALL_MS), &response);
     root = response.status == 200 ? json_loads(bounded_text_c(&response.text), 0, NULL) : NULL;
     granted = json_get_text(root, "grantedTTL");
     is_read = json_is_object(json_object_get(root, "header"));
@@ -89,87 +108,97 @@ static bool add_lease(struct shipper *shipper, int64_t lease, struct usher_error
 }
 
 /* --- uploads --- */
-static void print_report(struct shipper *shipper)
+static void print_report(const struct shipper *shipper, bool has_gap)
 {
-    shipper->report.shipped = shipper->shipped;
-    admin_print_job_result(shipper->admin, shipper_report_new(&shipper->report));
+    const struct shipper_report report = {.shipped = shipper->uploads.shipped,
+                                          .queued = shipper->queued,
+                                          .failures = shipper->uploads.failures,
+                                          .failure = shipper->uploads.failure,
+                                          .is_failing = shipper->uploads.is_failing,
+                                          .has_gap = has_gap};
+
+    admin_print_job_result(shipper->admin, shipper_report_new(&report));
 }
 
-static bool upload_once(struct shipper *shipper)
+static void follow_uploads(struct shipper *shipper)
 {
-    const struct settings *settings = shipper->admin->settings;
-    const struct store_limits limits = {.deadline = deadline_in_ms(SHIPPING_UPLOAD_MS)};
-    struct segment_file *closed = &shipper->closed;
-    char folder[SEGMENT_NAME_BYTES], name[SEGMENT_NAME_BYTES];
+    if (upload_queue_read(shipper->queue, &shipper->uploads))
+        print_report(shipper, false);
+}
 
-    if (shipper->store == NULL &&
-        !store_open(settings->operands[0], settings, environ, &shipper->store, &shipper->failure))
+static bool close_segment(struct shipper *shipper)
+{
+    struct segment_file file;
+
+    shipper->has_failed = !segment_writer_end(shipper->writer, &file, &shipper->failure);
+    if (shipper->has_failed)
         return false;
-    closed->name.is_encrypted = strstr(store_object_suffix(shipper->store), ".age") != NULL;
-    segment_folder_write(shipper->cluster, folder);
-    segment_name_write(&closed->name, name);
-    if (!store_object_write(shipper->store, folder, name, closed->fd, closed->bytes, &limits, &shipper->failure)) {
-        store_close(shipper->store);
-        shipper->store = NULL;
-        return false;
-    }
-    shipper->shipped = closed->name.last;
-    closed->bytes = 0;
-    print_report(shipper);
+    upload_queue_add(shipper->queue, shipper->writer, &file);
+    shipper->writer = NULL;
+    shipper->queued = file.name.last;
+    shipper->segment++;
+    shipper->interval_ms = shipper->admin->settings->snapshot_changes_ms;
+    follow_uploads(shipper);
     return true;
 }
 
-/* A store reads its credentials once, so a failure may only mean that they have been rotated since. */
-static bool close_and_upload(struct shipper *shipper)
+static bool has_room(const struct shipper *shipper)
 {
-    bool was_open = shipper->store != NULL;
+    int64_t free_bytes = data_dir_free_bytes(shipper->admin->settings->data_dir);
 
-    shipper->segment++;
-    shipper->close_by = deadline_never();
-    shipper->interval_ms = shipper->admin->settings->snapshot_changes_ms;
-    shipper->has_failed = !segment_writer_end(shipper->writer, &shipper->closed, &shipper->failure) ||
-                          !(upload_once(shipper) || (was_open && upload_once(shipper)));
-    return !shipper->has_failed;
+    return shipper->uploads.count < UPLOAD_QUEUE_MAX && (shipper->uploads.count <= 1 || free_bytes < 0 ||
+                                                         shipper->uploads.bytes < (uint64_t)free_bytes / QUEUE_SHARE);
 }
 
-/* The watch has ended, so etcd keeps no backlog for it. The sidecar decides where the next one starts. */
-static bool retry_upload(struct shipper *shipper)
+/* While segments wait, only a full one is closed. Returns false to end the watch. */
+static bool close_if_due(struct shipper *shipper)
 {
-    while (shipper->closed.bytes > 0) {
-        shipper->report.failures++;
-        shipper->report.failure = shipper->failure.message;
-        print_report(shipper);
-        if (admin_is_interrupted(shipper->admin) ||
-            admin_sleep(shipper->admin, SHIPPING_TURN_MS + shipper->interval_ms, deadline_in_ms(RETRY_MAX_MS)))
-            return false;
-        if (upload_once(shipper))
-            return true;
+    if (shipper->writer == NULL || (segment_writer_bytes(shipper->writer) < SEGMENT_FULL_BYTES &&
+                                    shipper->received - shipper->queued < SEGMENT_REVISIONS_MAX &&
+                                    (shipper->uploads.count > 0 || !deadline_is_over(shipper->close_by))))
+        return true;
+    return close_segment(shipper) && has_room(shipper);
+}
+
+/* After a stop signal, the next failure is final. */
+static bool drain(struct shipper *shipper)
+{
+    uint64_t last_failure = UINT64_MAX;
+
+    while (shipper->uploads.count > 0 && shipper->uploads.failures < last_failure) {
+        if (last_failure == UINT64_MAX && admin_is_interrupted(shipper->admin)) {
+            last_failure = shipper->uploads.failures + 1;
+            upload_queue_retry_now(shipper->queue);
+        }
+        upload_queue_await(shipper->queue, deadline_in_ms(SIGNAL_CHECK_MS));
+        follow_uploads(shipper);
     }
-    return false;
+    return shipper->uploads.count == 0;
 }
 
 /* --- the watch --- */
+static bool open_segment(struct shipper *shipper, struct usher_error *err)
+{
+    shipper->writer = segment_writer_new(shipper->cluster, shipper->admin->settings->data_dir, err);
+    shipper->close_by = deadline_in_ms(shipper->interval_ms);
+    return shipper->writer != NULL;
+}
+
 /* The watch starts at a revision that is uploaded already: etcd may omit a delete at its first revision. */
 static bool take_change(void *self, const struct change *change, struct usher_error *err)
 {
     struct shipper *shipper = self;
     struct change timed = *change;
+    int64_t now_ms = unix_ms();
 
     if (change->revision <= shipper->received)
         return true;
-    if (segment_writer_bytes(shipper->writer) == 0)
-        shipper->close_by = deadline_in_ms(shipper->interval_ms);
-    timed.time_ms = unix_ms();
+    timed.time_ms = shipper->time_ms = now_ms > shipper->time_ms ? now_ms : shipper->time_ms;
+    timed.is_late = !arrival_is_timely(&shipper->reads, change->revision, monotonic_ms());
     shipper->is_within_revision = true;
-    return (change->lease == 0 || add_lease(shipper, change->lease, err)) &&
+    return (shipper->writer != NULL || open_segment(shipper, err)) &&
+           (change->lease == 0 || add_lease(shipper, change->lease, err)) &&
            segment_writer_add(shipper->writer, &timed, err);
-}
-
-static bool upload_if_due(struct shipper *shipper)
-{
-    return (!deadline_is_over(shipper->close_by) && segment_writer_bytes(shipper->writer) < SEGMENT_FULL_BYTES &&
-            shipper->received - shipper->shipped < SHIPPING_SEGMENT_REVISIONS) ||
-           close_and_upload(shipper);
 }
 
 static bool on_revision(void *self, uint64_t revision)
@@ -178,34 +207,44 @@ static bool on_revision(void *self, uint64_t revision)
 
     shipper->is_within_revision = false;
     shipper->received = revision;
-    return upload_if_due(shipper);
+    return close_if_due(shipper);
 }
 
+/* The job outlasts its life while uploads fail, because its successor could not read the backlog. */
 static bool on_tick(void *self)
 {
     struct shipper *shipper = self;
 
-    return shipper->is_within_revision ||
-           (!admin_is_interrupted(shipper->admin) && !deadline_is_over(shipper->exit_by) && upload_if_due(shipper));
+    follow_uploads(shipper);
+    if (shipper->is_within_revision)
+        return true;
+    if (admin_is_interrupted(shipper->admin) || (deadline_is_over(shipper->exit_by) && shipper->uploads.count == 0))
+        return false;
+    if (deadline_is_over(shipper->read_at))
+        read_revision(shipper);
+    return close_if_due(shipper);
 }
 
 static bool ship(struct shipper *shipper, struct usher_error *err)
 {
-    const struct watch_request request = {.first = shipper->shipped,
+    const struct watch_request request = {.first = shipper->received,
                                           .cluster = shipper->cluster,
                                           .sink = {.self = shipper, .take = take_change},
                                           .on_revision = on_revision,
                                           .on_tick = on_tick};
     uint64_t compacted = 0;
-    enum watch_end end = etcd_client_watch(&shipper->watcher, shipper->admin->settings->local_endpoint, &request,
-                                           deadline_never(), &compacted, err);
+    enum watch_end end;
 
-    if (!shipper->has_failed && !shipper->is_within_revision && shipper->received > shipper->shipped)
-        (void)close_and_upload(shipper);
-    if (shipper->has_failed && !retry_upload(shipper))
+    read_revision(shipper);
+    end = etcd_client_watch(&shipper->watcher, shipper->admin->settings->local_endpoint, &request, deadline_never(),
+                            &compacted, err);
+    if (!shipper->has_failed && !shipper->is_within_revision && shipper->writer != NULL)
+        (void)close_segment(shipper);
+    if (!drain(shipper))
+        return usher_error_message(err, &shipper->uploads.failure);
+    if (shipper->has_failed)
         return usher_error_message(err, &shipper->failure.message);
-    shipper->report.has_gap = end == WATCH_COMPACTED || end == WATCH_SKIPPED;
-    print_report(shipper);
+    print_report(shipper, end == WATCH_COMPACTED || end == WATCH_SKIPPED);
     return end == WATCH_ENDED;
 }
 
@@ -219,8 +258,8 @@ static bool parse_start(const struct settings *settings, struct shipper *shipper
         return usher_error_set(err, "--snapshot-changes is missing: the interval between uploads");
     if (!id_from_hex(settings->operands[1], &shipper->cluster.value) || !cluster_id_is_known(shipper->cluster))
         return usher_error_set(err, "CLUSTER_ID: expected a hexadecimal ID, as `etcd-usher status` shows it");
-    shipper->shipped = shipper->received = strtoull(settings->operands[2], &end, 10);
-    if (*end != '\0' || shipper->shipped == 0 || shipper->shipped >= INT64_MAX)
+    shipper->queued = shipper->received = strtoull(settings->operands[2], &end, 10);
+    if (*end != '\0' || shipper->received == 0 || shipper->received >= INT64_MAX)
         return usher_error_set(err, "REVISION: expected a number of at least 1");
     return true;
 }
@@ -241,16 +280,15 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     }
     shipper->admin = admin;
     shipper->segment = 1;
-    shipper->close_by = deadline_never();
     shipper->exit_by = deadline_in_ms(SHIPPER_LIFE_MS);
     shipper->interval_ms = FIRST_SEGMENT_MS;
-    is_done = (shipper->writer = segment_writer_new(shipper->cluster, settings->data_dir, err)) != NULL &&
-              etcd_client_init(&shipper->watcher, settings, -1, err) &&
-              etcd_client_init(&shipper->lease_reader, settings, -1, err) && ship(shipper, err);
-    etcd_client_done(&shipper->lease_reader);
+    is_done = etcd_client_init(&shipper->watcher, settings, -1, err) &&
+              etcd_client_init(&shipper->reader, settings, -1, err) &&
+              (shipper->queue = upload_queue_new(settings, shipper->cluster, err)) != NULL && ship(shipper, err);
+    upload_queue_free(shipper->queue);
+    etcd_client_done(&shipper->reader);
     etcd_client_done(&shipper->watcher);
     segment_writer_free(shipper->writer);
-    store_close(shipper->store);
     free(shipper);
     return is_done ? USHER_EXIT_DONE : USHER_EXIT_FAILED;
 }

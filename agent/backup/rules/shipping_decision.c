@@ -9,10 +9,14 @@ enum {
     GAP_PAUSE_INTERVALS = 6,
     AUTH_PAUSE_INTERVALS = 30,
     PAUSE_MAX_MS = 5 * 60 * 1000, /* an operator's patience */
-    INITIAL_AUTH_REVISION = 1,
 };
 
 static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
+
+static bool is_later(struct auth_state one, struct auth_state other)
+{
+    return one.revision != other.revision ? one.revision > other.revision : one.is_enabled && !other.is_enabled;
+}
 
 /* A run extends whatever is restorable at or after its start. */
 static uint64_t reach(uint64_t restorable, const struct shipping_progress *run)
@@ -28,7 +32,8 @@ void shipping_merge(struct shipping_progress *known, const struct shipping_progr
         known->from = added->from;
     known->shipped = higher(known->shipped, added->shipped);
     known->restorable = reach(restorable, known);
-    known->auth_revision = higher(known->auth_revision, added->auth_revision);
+    if (is_later(added->auth, known->auth))
+        known->auth = added->auth;
     known->has_diverged |= added->has_diverged;
 }
 
@@ -56,6 +61,33 @@ bool shipping_is_shipping(const struct shipping_facts *facts)
            shipper->stuck_ms < facts->every_ms + SLOW_UPLOAD_MS;
 }
 
+bool shipping_has_queue(const struct shipping_facts *facts)
+{
+    return facts->shipper.is_running && facts->shipper.queued > facts->shipper.position;
+}
+
+enum tri shipping_is_gap(const struct shipping_facts *facts, uint64_t shipped)
+{
+    if (facts->progress.from <= shipped)
+        return TRI_NO;
+    for (size_t i = 0; i < facts->others->count; i++)
+        if (facts->others->of[i].has_queue)
+            return TRI_UNKNOWN;
+    return TRI_YES;
+}
+
+/* A shipper that started after a gap is further, but lacks what our queue has. If only our uploads keep failing, the
+ * queue is given up, so that the gap is reported. */
+static bool is_overtaken(const struct shipping_facts *facts)
+{
+    const struct shipper_facts *shipper = &facts->shipper;
+
+    if (!shipping_has_queue(facts))
+        return facts->progress.shipped > shipper->position;
+    return shipper->replaced_ms >= PAUSE_MAX_MS ||
+           (facts->progress.from <= shipper->position && facts->progress.shipped >= shipper->queued);
+}
+
 static bool is_within_backlog(const struct shipping_facts *facts, uint64_t revision)
 {
     return facts->revision <= revision + SHIPPING_BACKLOG_MAX;
@@ -70,11 +102,11 @@ static enum shipping_action decide_running(const struct shipping_facts *facts)
     if (!facts->is_fit || facts->progress.has_diverged)
         return SHIPPING_STOP;
     if (member_id_is_known(other) &&
-        (shipping_is_shipping(facts) ? other.value < facts->ours.value : facts->progress.shipped > shipper->position))
+        (shipping_is_shipping(facts) ? other.value < facts->ours.value : is_overtaken(facts)))
         return SHIPPING_STOP;
     if (shipper->stuck_ms >= facts->every_ms + 2 * SHIPPING_UPLOAD_MS + SLOW_UPLOAD_MS)
         return SHIPPING_STOP_STUCK;
-    return shipper->is_failing || is_within_backlog(facts, shipper->position) ? SHIPPING_UNKNOWN : SHIPPING_STOP;
+    return shipping_has_queue(facts) || is_within_backlog(facts, shipper->position) ? SHIPPING_UNKNOWN : SHIPPING_STOP;
 }
 
 static int64_t head_start_ms(const struct shipping_facts *facts)
@@ -115,14 +147,14 @@ struct shipping_decision shipping_decide(const struct shipping_facts *facts)
 
 static bool has_paused(int64_t since_ms, int64_t pause_ms) { return since_ms >= pause_ms || since_ms >= PAUSE_MAX_MS; }
 
-bool shipping_wants_snapshot(const struct shipping_facts *facts, uint64_t auth_revision, int64_t since_ours_ms,
+bool shipping_wants_snapshot(const struct shipping_facts *facts, struct auth_state auth, int64_t since_ours_ms,
                              int64_t since_any_ms)
 {
     if (!shipping_is_shipping(facts))
         return false;
     if (shipping_lacks_snapshot(&facts->progress))
         return has_paused(since_ours_ms, GAP_PAUSE_INTERVALS * facts->every_ms);
-    return auth_revision > higher(facts->progress.auth_revision, INITIAL_AUTH_REVISION) &&
+    return auth.revision > INITIAL_AUTH_REVISION && is_later(auth, facts->progress.auth) &&
            has_paused(since_any_ms, AUTH_PAUSE_INTERVALS * facts->every_ms);
 }
 

@@ -164,6 +164,7 @@ static struct shipping_report parse_changes(const json_t *status)
     report.location = shipping_location_id(to);
     report.can_ship = is_fresh && json_is_true(json_object_get(changes, "can_upload"));
     report.is_shipping = is_fresh && json_is_true(json_object_get(changes, "is_uploading"));
+    report.has_queue = is_fresh && json_is_true(json_object_get(changes, "has_queue"));
     return report;
 }
 

@@ -26,6 +26,7 @@ struct change {
     int64_t lease; /* 0 = none */
 
     int64_t time_ms; /* Unix time at which an agent received the change; 0 = unknown */
+    bool is_late;    /* it was made at an unknown time before `time_ms` */
 };
 
 /* Fills `key`, `value`, `record`, `create_revision`, `version`, `lease` and `revision` (the mod revision) from an

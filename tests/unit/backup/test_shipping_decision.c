@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "backup/rules/arrival.h"
 #include "usher/backup/rules/shipping_decision.h"
 
 enum { EVERY_MS = 10 * 1000, OURS = 5 };
@@ -55,10 +56,10 @@ static void merging_never_passes_over_a_gap(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct shipping_progress known = {rows[i].known[0], rows[i].known[1], rows[i].known[2], 0, false};
+        struct shipping_progress known = {rows[i].known[0], rows[i].known[1], rows[i].known[2], {0, false}, false};
 
-        shipping_merge(&known,
-                       &(struct shipping_progress){rows[i].added[0], rows[i].added[1], rows[i].added[2], 0, false});
+        shipping_merge(&known, &(struct shipping_progress){
+                                   rows[i].added[0], rows[i].added[1], rows[i].added[2], {0, false}, false});
         if (known.from != rows[i].merged[0] || known.shipped != rows[i].merged[1] ||
             known.restorable != rows[i].merged[2])
             fail_msg("%s: %d, %d, %d", rows[i].name, (int)known.from, (int)known.shipped, (int)known.restorable);
@@ -121,7 +122,7 @@ static void a_shipper_that_falls_behind_stops(void **state)
     facts.shipper = (struct shipper_facts){.is_running = true, .position = 200};
     facts.revision = 201 + SHIPPING_BACKLOG_MAX;
     assert_int_equal(action(), SHIPPING_STOP);
-    facts.shipper.is_failing = true;
+    facts.shipper.queued = 201;
     assert_int_equal(action(), SHIPPING_UNKNOWN);
     facts.shipper.stuck_ms = 3 * SHIPPING_UPLOAD_MS;
     assert_int_equal(action(), SHIPPING_STOP_STUCK);
@@ -129,21 +130,77 @@ static void a_shipper_that_falls_behind_stops(void **state)
     assert_int_equal(action(), SHIPPING_STOP);
 }
 
+static void a_queue_is_kept_until_another_shipper_has_uploaded_its_revisions(void **state)
+{
+    (void)state;
+    facts.shipper = (struct shipper_facts){.is_running = true, .is_failing = true, .position = 200, .queued = 250};
+    add_other(2, true);
+    facts.progress = (struct shipping_progress){.from = 201, .shipped = 300, .restorable = 300};
+    assert_int_equal(action(), SHIPPING_UNKNOWN);
+    facts.shipper.replaced_ms = INT32_MAX;
+    assert_int_equal(action(), SHIPPING_STOP);
+    facts.shipper.replaced_ms = 0;
+    facts.progress = (struct shipping_progress){.from = 200, .shipped = 249, .restorable = 249};
+    assert_int_equal(action(), SHIPPING_UNKNOWN);
+    facts.progress.shipped++;
+    assert_int_equal(action(), SHIPPING_STOP);
+}
+
+static void skipped_revisions_are_a_gap_unless_a_queue_has_them(void **state)
+{
+    (void)state;
+    add_other(2, false);
+    assert_int_equal(shipping_is_gap(&facts, 99), TRI_YES);
+    others.of[0].has_queue = true;
+    assert_int_equal(shipping_is_gap(&facts, 99), TRI_UNKNOWN);
+    assert_int_equal(shipping_is_gap(&facts, 100), TRI_NO);
+    others.of[0].has_queue = false;
+}
+
+static void a_time_is_measured_only_after_a_recent_read_below_its_revision(void **state)
+{
+    struct arrival_reads reads = {0};
+
+    (void)state;
+    assert_false(arrival_is_timely(&reads, 11, 0));
+    for (int second = 1; second <= 9; second++)
+        arrival_note_read(&reads, 10 * (uint64_t)second, (int64_t)second * 1000);
+    assert_true(arrival_is_timely(&reads, 61, 9000));
+    assert_false(arrival_is_timely(&reads, 60, 9000));
+    assert_true(arrival_is_timely(&reads, 91, 9000 + ARRIVAL_TOLERANCE_MS));
+    assert_false(arrival_is_timely(&reads, 91, 9001 + ARRIVAL_TOLERANCE_MS));
+}
+
+static struct auth_state at_revision(uint64_t revision) { return (struct auth_state){.revision = revision}; }
+
+static void enabling_authentication_needs_a_snapshot(void **state)
+{
+    const struct auth_state enabled = {.revision = 4, .is_enabled = true};
+
+    (void)state;
+    facts.shipper.is_running = true;
+    facts.progress.auth = at_revision(4);
+    assert_true(shipping_wants_snapshot(&facts, enabled, INT64_MAX, INT64_MAX));
+    shipping_merge(&facts.progress, &(struct shipping_progress){.auth = enabled});
+    shipping_merge(&facts.progress, &(struct shipping_progress){.auth = at_revision(4)}); /* from an older agent */
+    assert_false(shipping_wants_snapshot(&facts, enabled, INT64_MAX, INT64_MAX));
+}
+
 static void unscheduled_snapshots_are_rate_limited(void **state)
 {
     enum { MINUTE_MS = 60 * 1000 };
 
     (void)state;
-    assert_false(shipping_wants_snapshot(&facts, 2, INT64_MAX, INT64_MAX));
+    assert_false(shipping_wants_snapshot(&facts, at_revision(2), INT64_MAX, INT64_MAX));
     facts.shipper.is_running = true;
-    assert_false(shipping_wants_snapshot(&facts, 1, INT64_MAX, INT64_MAX));
-    assert_false(shipping_wants_snapshot(&facts, 2, INT64_MAX, 5 * MINUTE_MS - 1));
-    assert_true(shipping_wants_snapshot(&facts, 2, 0, 5 * MINUTE_MS));
-    facts.progress.auth_revision = 2;
-    assert_false(shipping_wants_snapshot(&facts, 2, INT64_MAX, INT64_MAX));
+    assert_false(shipping_wants_snapshot(&facts, at_revision(1), INT64_MAX, INT64_MAX));
+    assert_false(shipping_wants_snapshot(&facts, at_revision(2), INT64_MAX, 5 * MINUTE_MS - 1));
+    assert_true(shipping_wants_snapshot(&facts, at_revision(2), 0, 5 * MINUTE_MS));
+    facts.progress.auth.revision = 2;
+    assert_false(shipping_wants_snapshot(&facts, at_revision(2), INT64_MAX, INT64_MAX));
     facts.progress.restorable = 99;
-    assert_false(shipping_wants_snapshot(&facts, 2, MINUTE_MS - 1, INT64_MAX));
-    assert_true(shipping_wants_snapshot(&facts, 2, MINUTE_MS, 0));
+    assert_false(shipping_wants_snapshot(&facts, at_revision(2), MINUTE_MS - 1, INT64_MAX));
+    assert_true(shipping_wants_snapshot(&facts, at_revision(2), MINUTE_MS, 0));
 }
 
 static void the_lag_is_never_understated(void **state)
@@ -199,6 +256,10 @@ int main(void)
         cmocka_unit_test_setup(lower_ids_go_first_and_the_leader_last, set_up),
         cmocka_unit_test_setup(of_two_shippers_one_stops, set_up),
         cmocka_unit_test_setup(a_shipper_that_falls_behind_stops, set_up),
+        cmocka_unit_test_setup(a_queue_is_kept_until_another_shipper_has_uploaded_its_revisions, set_up),
+        cmocka_unit_test_setup(skipped_revisions_are_a_gap_unless_a_queue_has_them, set_up),
+        cmocka_unit_test_setup(a_time_is_measured_only_after_a_recent_read_below_its_revision, set_up),
+        cmocka_unit_test_setup(enabling_authentication_needs_a_snapshot, set_up),
         cmocka_unit_test_setup(unscheduled_snapshots_are_rate_limited, set_up),
         cmocka_unit_test_setup(divergence_needs_three_polls_and_a_known_revision, set_up),
         cmocka_unit_test_setup(the_lag_is_never_understated, set_up),

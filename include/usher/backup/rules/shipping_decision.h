@@ -10,8 +10,6 @@
 enum {
     /* etcd's work for a watch grows with the square of its backlog, and it delays writes meanwhile. */
     SHIPPING_BACKLOG_MAX = 20 * 1000,
-    /* Leaves most of that backlog for an upload and a handover. */
-    SHIPPING_SEGMENT_REVISIONS = SHIPPING_BACKLOG_MAX / 4,
     /* How often the others ask the shipper. */
     SHIPPING_ASK_MS = 2000,
     /* The head start of each preferred member: long enough to be asked once. */
@@ -34,7 +32,7 @@ struct shipping_others {
     size_t count;
     struct {
         struct member_id id;
-        bool can_ship, is_shipping;
+        bool can_ship, is_shipping, has_queue;
     } of[MEMBERS_MAX];
 };
 
@@ -44,9 +42,11 @@ struct member_id shipping_other_shipper(const struct shipping_others *others);
 /* Our child process. */
 struct shipper_facts {
     bool is_running;
-    bool is_failing;   /* it has ended its watch, and retries an upload */
-    uint64_t position; /* the last revision that it has uploaded, or else the one after which it started */
-    int64_t stuck_ms;  /* since it last made progress, reported a failure, or had nothing to upload */
+    bool is_failing;     /* an upload has failed, and it has not caught up since */
+    uint64_t position;   /* the last revision that it has uploaded, or else the one after which it started */
+    uint64_t queued;     /* above `position` if closed segments wait for their upload */
+    int64_t replaced_ms; /* for how long another sidecar has been shipping while it fails */
+    int64_t stuck_ms;    /* since it last made progress, reported a failure, or had nothing to upload */
 };
 
 struct shipping_facts {
@@ -77,6 +77,11 @@ struct shipping_decision {
 /* The values of struct shipping_report. */
 bool shipping_can_ship(const struct shipping_facts *facts);
 bool shipping_is_shipping(const struct shipping_facts *facts);
+bool shipping_has_queue(const struct shipping_facts *facts);
+
+/* Whether the revisions after `shipped`, which a shipper skipped at its start, are missing from the backup. Unknown
+ * while another sidecar's queue may have them. */
+enum tri shipping_is_gap(const struct shipping_facts *facts, uint64_t shipped);
 
 /* While no sidecar is shipping, those that can start in the order of their IDs, the leader last. Nothing is shipped
  * before the first snapshot, which also checks that the location is not another cluster's. A shipper continues the
@@ -84,9 +89,9 @@ bool shipping_is_shipping(const struct shipping_facts *facts);
  * starts at the cluster's revision, and a snapshot must follow. */
 struct shipping_decision shipping_decide(const struct shipping_facts *facts);
 
-/* Whether our sidecar takes an unscheduled snapshot, to connect the segments or to save changed users and roles.
+/* Whether our sidecar takes an unscheduled snapshot, to connect the segments or to save changes of `auth`.
  * `since_ours_ms` is the age of its own last snapshot, and `since_any_ms` that of any member's. */
-bool shipping_wants_snapshot(const struct shipping_facts *facts, uint64_t auth_revision, int64_t since_ours_ms,
+bool shipping_wants_snapshot(const struct shipping_facts *facts, struct auth_state auth, int64_t since_ours_ms,
                              int64_t since_any_ms);
 
 /* --- a backup that is ahead of its cluster --- */

@@ -5,6 +5,9 @@
 #include "usher/backup/rules/snapshot_series.h"
 #include "usher/reasons/reason.h"
 
+/* No segment has more revisions. That is part of the stored format: it tells a reader where to begin a listing. */
+enum { SEGMENT_REVISIONS_MAX = 5000 };
+
 struct timeline_snapshot {
     struct snapshot_name name; /* its revision is a lower bound; zeroed if another tool named the file */
     uint64_t revision;         /* read from the file; 0 = not read yet */
@@ -17,15 +20,22 @@ struct timeline_segment {
     uint64_t first, last;
     uint64_t time; /* when its last change was received, rounded down */
     bool is_encrypted, is_unreadable;
+    bool lacks_time; /* it was read, and does not tell whether a change was before the target */
 };
 
 struct timeline {
     struct timeline_snapshot *snapshots; /* sorted by snapshot_name_compare() */
     struct timeline_segment *segments;   /* sorted by timeline_segment_compare() */
-    size_t snapshot_count, segment_count;
+    size_t snapshot_count, segment_count, segment_capacity;
 };
 
 int timeline_segment_compare(const void *a, const void *b); /* for qsort() */
+
+/* --- what to list --- */
+/* A segment that has `revision` or a later one begins at the result or later; 0 = any may. */
+uint64_t timeline_listing_start(uint64_t revision);
+/* The revision in the name of the cluster's latest snapshot before `time` (UINT64_MAX = at any time); 0 = none. */
+uint64_t timeline_snapshot_before(const struct timeline *timeline, struct cluster_id cluster, uint64_t time);
 
 /* --- clusters --- */
 /* What the names say about one cluster, gaps included. */
@@ -108,7 +118,7 @@ bool timeline_next_overlap(const struct timeline *timeline, const struct timelin
 struct timeline_moment {
     uint64_t before;               /* the segments up to this revision were received earlier; 0 = none was */
     uint64_t existed;              /* `before`, or the revision of an earlier snapshot if that is higher */
-    struct timeline_segment *next; /* the readable segment whose changes after `before` decide; NULL = none */
+    struct timeline_segment *next; /* the usable segment whose changes after `existed` decide; NULL = none */
     bool has_later;                /* a name has a revision above `existed` */
     bool is_confirmed;             /* a snapshot from that time or later exists */
 };
