@@ -234,7 +234,7 @@ const struct command command_table[] = {
                  "# From a backup, with times\n"
                  "etcd-usher changes --prefix=/app/ --from=s3://backups/prod",
      .settings = SETTINGS_FOR_CHANGES,
-     .flags = "prefix from from-revision to-revision to-time keys output"},
+     .flags = "prefix from from-revision from-time to-revision to-time deletes keys output"},
     {.name = "undelete",
      .run = command_admin,
      .admin = &admin_undelete_ops,

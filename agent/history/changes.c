@@ -59,7 +59,7 @@ static const char *backup_location(const struct settings *settings)
 static bool choose_range(struct listing *listing, const struct snapshot_history *history, struct usher_error *err)
 {
     const struct settings *settings = listing->admin->settings;
-    uint64_t from = settings->history.from_revision, to = settings->history.to.revision;
+    uint64_t from = settings->history.start.revision, to = settings->history.to.revision;
     uint64_t lowest = from != 0 ? from : to;
 
     listing->compacted = history->compacted;
@@ -104,12 +104,16 @@ static bool list_backup(struct listing *listing, const struct store_limits *limi
 {
     const struct settings *settings = listing->admin->settings;
     struct timeline_request request = {.limits = limits, .target = settings->history.to};
+    struct timeline_start start = {0};
     bool is_listed;
 
     if (!store_open_argument(settings->history.from, settings, &request.store, err))
         return false;
-    is_listed = timeline_replay(&request, settings->history.from_revision, listing->scratch.directory, sink,
-                                &listing->first, err);
+    is_listed = timeline_replay(&request, settings->history.start, listing->scratch.directory, sink, &start, err);
+    if (start.is_later)
+        admin_print(listing->admin, "warning: this cluster's backup begins after --from-time. If a restore created the "
+                                    "cluster, add --to-time to read the one before it");
+    listing->first = start.revision;
     listing->refusal = store_result(request.store)->reason;
     listing->last = listing->list.newest_read != 0 ? listing->list.newest_read : listing->first - 1;
     store_close(request.store);
@@ -142,8 +146,12 @@ static void suggest_undelete(const struct admin_command *admin, const struct cha
     size_t bytes = zero != NULL ? (size_t)(zero - deleted->prefix) : deleted->prefix_bytes;
     bool is_operand = deleted->is_one_key && zero == NULL && deleted->prefix[0] != '-';
 
-    admin_print(admin, "The largest delete: %" PRIu64 " %s deleted at revision %" PRIu64 ".", deleted->deletes,
-                deleted->deletes == 1 ? "key was" : "keys were", deleted->revision);
+    if (deleted->last_revision > deleted->revision)
+        admin_print(admin, "The largest delete: %" PRIu64 " keys were deleted at revisions %" PRIu64 " to %" PRIu64 ".",
+                    deleted->deletes, deleted->revision, deleted->last_revision);
+    else
+        admin_print(admin, "The largest delete: %" PRIu64 " %s deleted at revision %" PRIu64 ".", deleted->deletes,
+                    deleted->deletes == 1 ? "key was" : "keys were", deleted->revision);
     admin_print(admin,
                 "To see what undoing it would write, use the same connection flags%s: etcd-usher undelete %s%s "
                 "--to-revision=%" PRIu64 "%s%s%s --dry-run",
@@ -169,14 +177,15 @@ static void print_summary(const struct listing *listing)
         (admin->settings->operand_count > 0 || strchr(admin->settings->prefix, '*') != NULL))
         admin_print(admin,
                     "KEY is one exact key, and * is no wildcard. For the keys under a prefix, use --prefix=PREFIX.");
-    if (listing->compacted > 0 && admin->settings->history.from_revision == 0)
+    if (listing->compacted > 0 && admin->settings->history.start.revision == 0)
         admin_print(admin, "etcd has compacted the earlier revisions. To read a backup, add --from=%s.",
                     backup_location(admin->settings));
-    else if (listing->first > EMPTY_REVISION + 1 && admin->settings->history.from_revision == 0)
+    else if (listing->first > EMPTY_REVISION + 1 && admin->settings->history.start.revision == 0 &&
+             admin->settings->history.start.time_ms == 0)
         admin_print(admin,
-                    "This history begins at revision %" PRIu64
-                    ". Older files of a backup location may have earlier ones: add --to-revision with a revision from "
-                    "`etcd-usher snapshot LOCATION --list`.",
+                    "This list begins at revision %" PRIu64
+                    ". For earlier changes, add --to-revision with a revision from `etcd-usher snapshot LOCATION "
+                    "--list`, or --from-time.",
                     listing->first);
     if (list->largest_delete.deletes > 0)
         suggest_undelete(admin, &list->largest_delete);

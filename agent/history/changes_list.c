@@ -22,20 +22,31 @@ static bool is_selected(const struct settings *settings, struct byte_view key)
     return bytes == 0 || memcmp(key.at, wanted, bytes) == 0;
 }
 
+static int64_t measured_ms(const struct change *change) { return change->is_late ? 0 : change->time_ms; }
+
+static size_t shared_bytes(const struct change_group *group, struct byte_view key)
+{
+    size_t common = 0;
+
+    while (common < group->prefix_bytes && common < key.bytes && group->prefix[common] == key.at[common])
+        common++;
+    return common;
+}
+
 static void add_to_group(struct change_group *group, const struct change *change)
 {
     struct byte_view key = change->key;
-    size_t common = 0;
+    size_t common;
 
     if (group->revision == 0) {
         group->revision = change->revision;
-        group->time_ms = change->time_ms;
+        group->time_ms = measured_ms(change);
         group->prefix_bytes = key.bytes < sizeof group->prefix ? key.bytes : sizeof group->prefix;
         group->is_one_key = true;
         memcpy(group->prefix, key.at, group->prefix_bytes);
     }
-    while (common < group->prefix_bytes && common < key.bytes && group->prefix[common] == key.at[common])
-        common++;
+    common = shared_bytes(group, key);
+    group->last_revision = change->revision;
     group->is_one_key = group->is_one_key && common == group->prefix_bytes && common == key.bytes;
     group->prefix_bytes = common;
     if (change->is_delete)
@@ -73,6 +84,11 @@ json_t *change_group_json(const struct change_group *group)
         json_pack("{sI ss? sI sI}", "revision", (json_int_t)group->revision, "time", time_text(group->time_ms, time),
                   "puts", (json_int_t)group->puts, "deletes", (json_int_t)group->deletes);
 
+    if (group->last_revision > group->revision &&
+        json_object_set_new(counts, "last_revision", json_integer((json_int_t)group->last_revision)) != 0) {
+        json_decref(counts);
+        return NULL;
+    }
     return with_key(counts, group->is_one_key, (struct byte_view){group->prefix, group->prefix_bytes});
 }
 
@@ -98,18 +114,50 @@ static bool print_key(struct changes_list *list, const struct change *change)
 
     if (admin_wants_json(list->admin))
         return json_print_line(stdout, with_key(json_pack("{sI ss? ss}", "revision", (json_int_t)change->revision,
-                                                          "time", time_text(change->time_ms, time), "type", type),
+                                                          "time", time_text(measured_ms(change), time), "type", type),
                                                 true, change->key));
     if (list->line_count++ == 0)
         printf("%12s  %-24s  %-6s  KEY\n", "REVISION", "TIME", "TYPE");
     return printf("%12" PRIu64 "  %-24s  %-6s  %s\n", change->revision,
-                  time_text(change->time_ms, time) != NULL ? time : "-", type,
+                  time_text(measured_ms(change), time) != NULL ? time : "-", type,
                   key_text(change->key.at, change->key.bytes, key)) > 0;
 }
 
 static bool output_failed(struct usher_error *err)
 {
     return usher_error_set(err, "cannot write the list to standard output");
+}
+
+/* A script takes less between two deletes. Without times, the writes of other clients stand for the pause. */
+static bool follows_closely(const struct changes_list *list, const struct change_group *deletes)
+{
+    enum { PAUSE_MS = 60 * 1000, PAUSE_REVISIONS = 1000 };
+
+    if (deletes->time_ms > 0 && list->last_delete_ms > 0)
+        return deletes->time_ms - list->last_delete_ms <= PAUSE_MS;
+    return deletes->revision - list->run.last_revision <= PAUSE_REVISIONS;
+}
+
+/* A script or a controller deletes one key in each revision. Such deletes are one run while they share more than a
+ * slash, and no key is written under what they share: the revision before the run would lack that key. */
+static void add_to_run(struct changes_list *list, const struct change_group *deletes)
+{
+    struct change_group *run = &list->run;
+    size_t common = shared_bytes(run, (struct byte_view){deletes->prefix, deletes->prefix_bytes});
+
+    if (follows_closely(list, deletes) && common > list->shared_with_put &&
+        common > (run->prefix[0] == '/' ? 1U : 0U)) {
+        run->last_revision = deletes->revision;
+        run->deletes += deletes->deletes;
+        run->prefix_bytes = common;
+        run->is_one_key = false;
+    } else {
+        *run = *deletes;
+        list->shared_with_put = 0;
+    }
+    list->last_delete_ms = deletes->time_ms;
+    if (run->deletes >= list->largest_delete.deletes)
+        list->largest_delete = *run;
 }
 
 static bool close_revision(struct changes_list *list)
@@ -120,8 +168,8 @@ static bool close_revision(struct changes_list *list)
         return true;
     is_printed = list->admin->settings->history.lists_keys || print_revision(list, &list->open);
     list->revision_count++;
-    if (list->open_deletes.deletes > 0 && list->open_deletes.deletes >= list->largest_delete.deletes)
-        list->largest_delete = list->open_deletes;
+    if (list->open_deletes.deletes > 0)
+        add_to_run(list, &list->open_deletes);
     list->open = list->open_deletes = (struct change_group){0};
     return is_printed;
 }
@@ -134,10 +182,15 @@ bool changes_list_take(void *self, const struct change *change, struct usher_err
     if (++list->read_count % INTERRUPT_CHECK_CHANGES == 0 && admin_is_interrupted(list->admin))
         return usher_error_set(err, "interrupted: the list is incomplete");
     list->newest_read = change->revision;
-    if (change->key.bytes == 0 || !is_selected(settings, change->key))
+    if (change->key.bytes == 0 || !is_selected(settings, change->key) ||
+        (change->time_ms > 0 && change->time_ms < settings->history.start.time_ms))
         return true;
     if (change->revision != list->open.revision && !close_revision(list))
         return output_failed(err);
+    if (!change->is_delete && shared_bytes(&list->run, change->key) > list->shared_with_put)
+        list->shared_with_put = shared_bytes(&list->run, change->key);
+    if (!change->is_delete && settings->history.lists_deletes)
+        return true;
     add_to_group(&list->open, change);
     if (change->is_delete)
         add_to_group(&list->open_deletes, change);

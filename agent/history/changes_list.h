@@ -7,10 +7,10 @@
 
 enum { COMMON_PREFIX_BYTES = 200 };
 
-/* The selected changes of one revision, or one of them. */
+/* The selected changes of one revision, or a run of deletes in several. */
 struct change_group {
-    uint64_t revision; /* 0 = none */
-    int64_t time_ms;   /* 0 = unknown */
+    uint64_t revision, last_revision; /* 0 = none */
+    int64_t time_ms;                  /* 0 = unknown */
     uint64_t puts, deletes;
     bool is_one_key; /* `prefix` is the whole key of every change */
     size_t prefix_bytes;
@@ -23,7 +23,10 @@ struct changes_list {
     uint64_t read_count, line_count, revision_count; /* changes read; table lines; selected revisions */
     uint64_t newest_read;                            /* the last revision, selected or not; 0 = none */
     struct change_group open, open_deletes;          /* the revision that is being read; its deletes alone */
-    struct change_group largest_delete;              /* of two that are equally large, the later one */
+    struct change_group run;                         /* the latest deletes that one `undelete` would undo */
+    int64_t last_delete_ms;                          /* of that run; 0 = unknown */
+    size_t shared_with_put;                          /* the longest part of its prefix that a later put has too */
+    struct change_group largest_delete;              /* of two runs that are equally large, the later one */
 };
 
 /* The `take` of struct change_sink. Fails if the output cannot be written, or if the user interrupts the command. */

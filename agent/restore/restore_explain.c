@@ -328,6 +328,14 @@ static void explain_unread_set(struct message *out)
         "the command again");
 }
 
+static void explain_partial_listing(struct message *out)
+{
+    message_set(out, "it is unknown whether a backup location holds newer data than the source of this restore");
+    message_seen(out, "the location responded, but could not be listed to its end");
+    message_next(out, "run the command again, or compare with `etcd-usher snapshot LOCATION --list`. To give up any "
+                      "newer writes, add --allow-older");
+}
+
 /* While a restore takes its usual time, there is nothing for the user to do. */
 static bool is_ordinary_wait(const struct restore_run *run, const struct restore_decision *decision)
 {
@@ -340,6 +348,10 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
 
     if (reason == REASON_RESCUE_UNREAD && decision->slot == NULL) {
         explain_unread_set(out);
+        return;
+    }
+    if (reason == REASON_RESTORE_OLDER && run->facts.has_partial_listing && restore_newer_source(&run->facts) == NULL) {
+        explain_partial_listing(out);
         return;
     }
     message_set(out, "%s",

@@ -14,6 +14,7 @@
 
 /* The object store may have been on the lost nodes, and a rescue lists it only for comparison. */
 enum { LIST_MS = 30 * 1000, RESCUE_LIST_MS = 10 * 1000 };
+enum { SEGMENTS_LIST_MS = 60 * 1000 }; /* by then the store has responded */
 
 static bool name_source(struct restore_run *run, const char *location, struct usher_error *err)
 {
@@ -136,11 +137,20 @@ static void add_uploaded_changes(struct restore_run *run, const char *location)
                location);
 }
 
+/* A location that does not respond, or that may not be listed, must not block a restore. One that responds and cannot
+ * be listed to its end has backups of an unknown revision. */
+static void note_unlisted(struct restore_run *run, const char *location, bool has_responded,
+                          const struct usher_error *why)
+{
+    admin_print(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, why->text);
+    run->facts.has_partial_listing |= has_responded;
+}
+
 /* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed.
  * Returns false if the location cannot be listed. */
 static bool list_location(struct restore_run *run, struct store *store, const char *location)
 {
-    const struct store_limits limits =
+    struct store_limits limits =
         snapshot_limits(run->admin, deadline_in_ms(run->facts.mode == RESTORE_FROM_VOLUME ? RESCUE_LIST_MS : LIST_MS));
     struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
     const struct store_entry *newest = NULL, *highest = NULL;
@@ -148,11 +158,13 @@ static bool list_location(struct restore_run *run, struct store *store, const ch
     struct usher_error err = {0};
     struct timeline timeline = {0};
     size_t count = 0;
-    bool is_listed = store_list(store, &limits, &entries, &count, &err) &&
-                     snapshot_list_segments(store, &limits, entries, count, &timeline, &err);
+    bool has_snapshots = store_list(store, &limits, &entries, &count, &err), is_listed;
 
+    limits.deadline = deadline_in_ms(SEGMENTS_LIST_MS);
+    is_listed =
+        has_snapshots && snapshot_list_segments(store, &limits, entries, count, TIMELINE_TAILS, &timeline, &err);
     if (!is_listed)
-        admin_print(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s", location, err.text);
+        note_unlisted(run, location, has_snapshots || store_result(store)->is_partial, &err);
     for (size_t i = 0; i < count; i++) {
         if (strcmp(entries[i].location, run->facts.chosen.name) == 0 && !run->history.is_folded)
             run->facts.chosen.at_s = entries[i].time_s;
@@ -179,6 +191,7 @@ void restore_list_backups(struct restore_run *run)
 
     run->backup_count = 0;
     run->has_listed = true;
+    run->facts.has_partial_listing = false;
     /* A listing has only the lower bound in a snapshot's name. A volume reports its revision itself. */
     if (run->history.base_revision > run->history.revision && !run->facts.chosen.is_volume)
         add_source(run,
@@ -190,8 +203,7 @@ void restore_list_backups(struct restore_run *run)
         return;
     if (!store_open(settings->snapshot_to, settings, environ, &scheduled, &err)) {
         if (strcmp(settings->snapshot_to, run->folder) != 0)
-            admin_print(run->admin, "warning: not checked whether %s holds a newer snapshot: %.1500s",
-                        settings->snapshot_to, err.text);
+            note_unlisted(run, settings->snapshot_to, false, &err);
         add_uploaded_changes(run, settings->snapshot_to);
         return;
     }

@@ -2,10 +2,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
-#include <time.h>
 
 #include "settings_parse.h"
+#include "settings_time.h"
 #include "usher/util/typed_text.h"
 
 /* A segment is closed once per interval, so a shorter one only multiplies the objects. */
@@ -23,7 +22,7 @@ static bool parse_revision(const char *text, uint64_t *out, struct usher_error *
 
 bool set_from_revision(struct settings *settings, const char *text, struct usher_error *err)
 {
-    return parse_revision(text, &settings->history.from_revision, err);
+    return parse_revision(text, &settings->history.start.revision, err);
 }
 
 bool set_to_revision(struct settings *settings, const char *text, struct usher_error *err)
@@ -31,87 +30,14 @@ bool set_to_revision(struct settings *settings, const char *text, struct usher_e
     return parse_revision(text, &settings->history.to.revision, err);
 }
 
-/* Takes exactly `count` digits from the start of *text. */
-static bool take_number(const char **text, size_t count, int *out)
+bool set_from_time(struct settings *settings, const char *text, struct usher_error *err)
 {
-    if (strspn(*text, "0123456789") < count)
-        return false;
-    for (*out = 0; count > 0; count--)
-        *out = *out * 10 + (*(*text)++ - '0');
-    return true;
-}
-
-/* Takes one of `characters` from the start of *text, if it is there. */
-static bool take_one_of(const char **text, const char *characters)
-{
-    bool is_there = **text != '\0' && strchr(characters, **text) != NULL;
-
-    *text += is_there ? 1 : 0;
-    return is_there;
-}
-
-/* The separators are optional, so that the time in a snapshot's name can be pasted. The fields are as typed. */
-static bool take_date_and_time(const char **text, struct tm *out, int *out_ms)
-{
-    int *const fields[] = {&out->tm_year, &out->tm_mon, &out->tm_mday, &out->tm_hour, &out->tm_min};
-    static const char *const separators[] = {"-", "-", "Tt ", ":", ""};
-
-    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
-        if (!take_number(text, i == 0 ? 4 : 2, fields[i]))
-            return false;
-        (void)take_one_of(text, separators[i]);
-    }
-    if (!take_one_of(text, ":") && strspn(*text, "0123456789") == 0)
-        return true;
-    if (!take_number(text, 2, &out->tm_sec))
-        return false;
-    if (!take_one_of(text, ".,"))
-        return true;
-    for (int weight = 100, digit = 0; take_number(text, 1, &digit); weight /= 10)
-        *out_ms += weight * digit;
-    return true;
-}
-
-/* Abbreviations such as CST stand for several zones, so only UTC's are known. */
-static bool parse_zone(const char *text, int *out_offset_s)
-{
-    int sign, hours = 0, minutes = 0;
-
-    text += strspn(text, " ");
-    *out_offset_s = 0;
-    if (strcasecmp(text, "Z") == 0 || strcasecmp(text, "UTC") == 0 || strcasecmp(text, "GMT") == 0)
-        return true;
-    sign = text[0] == '-' ? -1 : 1;
-    if (!take_one_of(&text, "+-") || !take_number(&text, 2, &hours))
-        return false;
-    if ((take_one_of(&text, ":") || strspn(text, "0123456789") > 0) && !take_number(&text, 2, &minutes))
-        return false;
-    *out_offset_s = sign * (hours * 3600 + minutes * 60);
-    return hours <= 14 && minutes < 60 && (text[0] == '\0' || (*out_offset_s == 0 && strcmp(text, " UTC") == 0));
+    return parse_past_time(text, &settings->history.start.time_ms, err);
 }
 
 bool set_to_time(struct settings *settings, const char *text, struct usher_error *err)
 {
-    struct tm typed = {0}, valid;
-    int ms = 0, offset_s = 0;
-    int64_t time_s;
-
-    if (!take_date_and_time(&text, &typed, &ms))
-        return usher_error_set(err, "a date, a time and a zone, such as 2026-12-31T23:59:00Z");
-    if (!parse_zone(text, &offset_s))
-        return usher_error_set(err, "a time zone after the time: Z for UTC, or an offset such as +02:00. The pod's "
-                                    "zone may not be yours, so none is assumed");
-    typed.tm_year -= 1900;
-    typed.tm_mon--;
-    valid = typed;
-    time_s = (int64_t)timegm(&valid) - offset_s;
-    if (time_s <= 0 || valid.tm_mon != typed.tm_mon || valid.tm_mday != typed.tm_mday ||
-        valid.tm_hour != typed.tm_hour || valid.tm_min != typed.tm_min)
-        return usher_error_set(err, "a date and time that exist, as YEAR-MONTH-DAY and after 1970");
-    if (time_s > time(NULL))
-        return usher_error_set(err, "a time in the past, by the clock of this machine: check the date and the zone");
-    settings->history.to.time_ms = time_s * 1000 + ms;
-    return true;
+    return parse_past_time(text, &settings->history.to.time_ms, err);
 }
 
 bool set_snapshot_changes(struct settings *settings, const char *text, struct usher_error *err)
@@ -154,6 +80,20 @@ static void check_restore_target(const struct settings *settings, const char *ta
                                    "--to-revision for a volume or an uploaded file");
 }
 
+static void check_range(const struct history_settings *history, struct usher_error *problems)
+{
+    if ((history->to.time_ms != 0 || history->start.time_ms != 0) &&
+        (history->from[0] == '\0' || strcmp(history->from, "-") == 0))
+        settings_problem(problems, "%s needs --from=LOCATION: only a continuous backup records times",
+                         history->to.time_ms != 0 ? "--to-time" : "--from-time");
+    if (history->start.revision != 0 && history->start.time_ms != 0)
+        settings_problem(problems, "--from-revision and --from-time cannot be combined");
+    if (history->to.revision != 0 && history->start.revision > history->to.revision)
+        settings_problem(problems, "--from-revision is higher than --to-revision");
+    if (history->to.time_ms != 0 && history->start.time_ms > history->to.time_ms)
+        settings_problem(problems, "--from-time is later than --to-time");
+}
+
 void check_history(enum settings_command command, const struct settings *settings, struct usher_error *problems)
 {
     const struct history_settings *history = &settings->history;
@@ -168,11 +108,8 @@ void check_history(enum settings_command command, const struct settings *setting
     if ((command == SETTINGS_FOR_UNDELETE || command == SETTINGS_FOR_CHANGES) && settings->has_prefix &&
         settings->operand_count > 0)
         settings_problem(problems, "KEY and --prefix cannot be combined: give one key, or --prefix=PREFIX");
-    if (command == SETTINGS_FOR_CHANGES && history->to.time_ms != 0 &&
-        (history->from[0] == '\0' || strcmp(history->from, "-") == 0))
-        settings_problem(problems, "--to-time needs --from=LOCATION: only a continuous backup records times");
-    if (history->to.revision != 0 && history->from_revision > history->to.revision)
-        settings_problem(problems, "--from-revision is higher than --to-revision");
+    if (command == SETTINGS_FOR_CHANGES)
+        check_range(history, problems);
     if (command == SETTINGS_FOR_UNDELETE && !settings->has_prefix && settings->operand_count == 0)
         settings_problem(problems, "KEY or --prefix=PREFIX is missing: the keys to bring back");
     if (command == SETTINGS_FOR_SIDECAR && settings->snapshot_changes_ms > 0 && settings->snapshot_every_ms == 0)

@@ -3,6 +3,7 @@
 
 #include "usher/settings/settings.h"
 
+bool set_from_time(struct settings *settings, const char *text, struct usher_error *err);
 bool set_from_revision(struct settings *settings, const char *text, struct usher_error *err);
 bool set_to_revision(struct settings *settings, const char *text, struct usher_error *err);
 bool set_to_time(struct settings *settings, const char *text, struct usher_error *err);

@@ -23,8 +23,10 @@ examples:
 flags:
   --prefix PREFIX              only the keys that start with PREFIX
   --from-revision N            start the list at revision N
+  --from-time TIME             start the list at TIME (default: a continuous backup's last hour)
   --to-revision N              end the list at revision N
   --to-time TIME               end the list before TIME, such as 2026-12-31T23:59:00Z
+  --deletes                    list only deletes
   --keys                       list each changed key, instead of one line for each revision
 $(history_source_help)
 
@@ -63,7 +65,8 @@ changes_flag() { # FLAG VALUE
         --prefix) has_prefix=yes; require_text "$2"; history_flags+=("$1=$2") ;;
         --from) history_source=$2; [ -n "$2" ] || usage_error "--from needs a value." ;;
         --from-revision) has_first_revision=yes; require_revision "$@"; history_flags+=("$1=$2") ;;
-        --keys | --overwrite) history_flags+=("$1") ;;
+        --from-time) has_first_revision=yes; [ -n "$2" ] || usage_error "$1 needs a value."; history_flags+=("$1=$2") ;;
+        --keys | --deletes | --overwrite) history_flags+=("$1") ;;
         *) backup_option "$@" ;;
     esac
 }
@@ -134,13 +137,16 @@ print_changes() {
 }
 
 print_changes_summary() {
-    local first last deleted_at
+    local first last deleted_at deleted_until deleted
     first=$(json_field "$answer" first_revision) last=$(json_field "$answer" last_revision) deleted_at=$(json_field "$answer" largest_delete.revision)
     [[ $first$last$deleted_at =~ ^[0-9]+$ ]] || return 0
     if [ "$first" -le "$last" ]; then say "Read revisions $first to $last."; else say "There is no change after revision $last."; fi
     [[ $first -le 2 || -n $history_source$has_first_revision ]] || say "etcd has compacted the earlier revisions. To read a backup, add --from LOCATION."
+    [[ $first -le 2 || -n $has_first_revision ]] || ! is_location "$history_source" || say "For earlier changes, add --from-time or --from-revision."
+    deleted_until=$(json_field "$answer" largest_delete.last_revision)
+    [[ $deleted_until =~ ^[0-9]+$ ]] && deleted="revisions $deleted_at to $deleted_until" || deleted="revision $deleted_at"
     [ -z "$deleted_at" ] ||
-        say "The largest delete is revision $deleted_at. If that is the mistake, run \`kubectl usher undelete\` with --to-revision $((deleted_at - 1))."
+        say "The largest delete is $deleted. If that is the mistake, run \`kubectl usher undelete\` with --to-revision $((deleted_at - 1))."
 }
 
 undelete_command() {

@@ -14,6 +14,7 @@ sys.path[:0] = [str(ROOT / "tests/cluster"), str(ROOT / "tests/bench")]
 from bed import Bed  # noqa: E402
 from bed.bed import BUILD  # noqa: E402
 from measure import Table  # noqa: E402
+import ages  # noqa: E402
 import crowd  # noqa: E402
 import disks  # noqa: E402
 import distance  # noqa: E402
@@ -100,6 +101,8 @@ def bench_restarts(table, wanted, quick):
 def bench_history(table, wanted, quick):
     if "r" in wanted:
         folds.folds(table, fresh_bed, quick)
+        with fresh_bed("3.6") as bed:
+            ages.measure(table, bed, "r", 1 if quick else 5)
     if "s" in wanted:
         shipping.shipping(table, fresh_bed, "s", 2 if quick else 12)
     if "t" in wanted:

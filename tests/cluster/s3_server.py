@@ -285,6 +285,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         is_second = self.s3.list_version == 2 and query.get("list-type") == "2"
         prefix, after = query.get("prefix", ""), query.get("continuation-token" if is_second else "marker", "").removeprefix("after ")
+        after = after or (query.get("start-after", "") if is_second else "")
         names = {prefix + "".join(each[len(prefix):].partition("/")[:2]) for each in self.s3.objects[bucket] if each.startswith(prefix)}
         names = sorted(each for each in names if each > after)
         page, more = names[:self.s3.page], len(names) > self.s3.page

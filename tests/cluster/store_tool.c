@@ -97,7 +97,7 @@ static bool get_object(void *self, const char *name, uint64_t bytes, bool is_fol
 static bool get_objects(struct store *store, const char *folder, const char *path, struct usher_error *err)
 {
     struct objects objects = {store, folder, fopen(path, "we")};
-    const struct object_visitor visitor = {&objects, get_object};
+    const struct object_visitor visitor = {.self = &objects, .visit = get_object};
     bool is_done;
 
     if (objects.to == NULL)

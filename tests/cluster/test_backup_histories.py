@@ -130,7 +130,7 @@ def test_a_diverged_backup_is_kept_and_not_applied_to_a_later_snapshot(bed, is_c
 
 @pytest.mark.slow
 def test_a_time_is_not_older_than_a_snapshot_from_before_it(bed):
-    """After a pause, the missed changes get the time of their upload."""
+    """After a pause, the missed changes have no measured time."""
     pod, folder = start(bed)
     await_backup([pod])
     pod.sidecar.stop()
@@ -138,6 +138,7 @@ def test_a_time_is_not_older_than_a_snapshot_from_before_it(bed):
     take_snapshot(pod, folder)
     moment = next_second()
     pod.start_sidecar()
+    await_backup([pod], revision)
     await_backup([pod])
     result = write(bed, folder, f"--to-time={moment.isoformat()}")
     assert (result["revision"], result.get("time")) == (revision, None)

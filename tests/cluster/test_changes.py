@@ -72,6 +72,24 @@ def test_the_suggested_command_undoes_the_largest_delete(bed, secret):  # noqa: 
     assert etcd.keys() == wanted
 
 
+def test_deletes_of_one_key_at_a_time_are_undone_together(start):
+    etcd = start()
+    keys = numbered(20)
+    etcd.put({**keys, b"/app/earlier": "1"})
+    etcd.delete(b"/app/earlier")
+    etcd.put({b"/app/written-between": "1"})
+    wanted, revisions = etcd.keys(b"/app/"), []
+    for key in keys:
+        revisions.append(etcd.delete(key))
+        etcd.put({b"/heartbeat": "1"})
+    lines, result = listed(etcd, "--deletes")
+    assert [line["revision"] for line in lines[1:]] == revisions
+    assert [result["largest_delete"][name] for name in ("deletes", "revision", "last_revision")] == [20, revisions[0], revisions[-1]]
+    words = changes(etcd).stdout.splitlines()[-1].split("etcd-usher undelete")[1].replace("--dry-run", "--yes")
+    subprocess.run(["bash", "-c", f'"$@" {words}', "bash", *etcd.command()], env={}, check=True, timeout=60)
+    assert etcd.keys(b"/app/") == wanted
+
+
 def test_revisions_outside_the_history_are_refused(start):
     etcd = start()
     assert listed(etcd)[0] == []

@@ -12,7 +12,7 @@ from bed.bed import USHER
 from bed.process import WaitExpired, wait_until
 from bed.restore import COMPLETE, Cluster, deploy_fixture, log_of, nothing_changes, put, put_on_disk, save_snapshot  # noqa: F401
 from history_workload import Workload, assert_keys, state_at
-from s3_server import KEY
+from s3_server import KEY, Refusal
 from test_restore_password import CURRENT, OPTION, accepts, check, log_out, start_with_auth  # noqa: F401
 from test_snapshots import s3  # noqa: F401
 from test_tls_and_auth import Authority, tls_pod
@@ -232,3 +232,20 @@ def test_a_rescue_with_write_only_credentials_knows_of_newer_changes(bed, deploy
     west.return_nodes(survivor)
     wait_until(lambda: check(west, "--from-volume")[1]["reason"] == "restore-older", lambda: check(west, "--from-volume"))
     assert f"the continuous backup in {west.location} (revision {newest}," in check(west, "--from-volume")[1]["message"]
+
+
+@pytest.mark.slow
+def test_a_rescue_does_not_trust_a_partial_listing(bed, deploy, s3):  # noqa: F811
+    west = start_with_backup(bed, deploy, 3, "s3://backups/west", **s3.env(KEY))
+    others = west.pods[1:]
+    put_on_disk(west.pods, "last")
+    shipped(west)
+    west.lose_nodes(*others)
+    west.replace_volumes(*others)
+    wait_until(lambda: check(west, "--from-volume")[1]["reason"] == "restore-checked", lambda: check(west, "--from-volume"), 90)
+
+    s3.page = 1
+    for flags, reason in ((), "restore-older"), (("--allow-older",), "restore-checked"):
+        s3.faults.append(("GET .*continuation-token=.*prefix=west%2Fchanges-[0-9a-f]", Refusal(403, "AccessDenied", "Access Denied")))
+        result = check(west, "--from-volume", *flags)[1]
+        assert result["reason"] == reason and not s3.faults, result

@@ -302,6 +302,8 @@ def test_changes_start_in_the_cluster_that_had_the_first_revision(location):
     for first, last in (15, 20), (45, 50):
         done = location.run("changes", f"--from={location.text}", f"--data-dir={location.out.parent}", f"--from-revision={first}")
         assert done.returncode == 0 and f"revisions {first} to {last}" in done.stdout, done
+    done = location.run("changes", f"--from={location.text}", f"--data-dir={location.out.parent}", f"--from-time={time_of(15).isoformat()}")
+    assert "add --to-time" in done.stdout + done.stderr, done
 
 
 def test_an_existing_file_is_never_replaced(location):
@@ -321,6 +323,8 @@ def test_changes_come_from_segments_and_from_snapshots_in_between(location):
     segments[31].unlink()
     assert revisions() == ([*range(41, LAST + 1)], 0)
     assert revisions("--from-revision=20")[1] == 3
+    assert revisions("--from-time=2020-01-01T00:00Z") == ([*range(BASE + 1, 31)], 3)
+    assert revisions(f"--from-time={time_of(56).isoformat()}") == ([*range(56, LAST + 1)], 0)
     location.add_snapshot(LATER)
     assert revisions("--from-revision=20") == ([*range(20, LAST + 1)], 0)
 
@@ -369,3 +373,4 @@ def test_many_segments_fit_into_the_agents_memory(location):
         time.sleep(0.005)
     print(f"{peak_kib} KiB")
     assert command.returncode == 0 and 0 < peak_kib < 64 * 1024
+    assert location.spans("ranges") == [(BASE, LAST)]

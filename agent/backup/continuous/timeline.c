@@ -13,7 +13,8 @@ struct scan {
     int64_t target_ms;
     uint64_t before; /* the last revision that was received before the target; 0 = none */
     bool has_passed; /* a change at or after the target has come */
-    int64_t time_ms; /* of `before` */
+    bool is_late;    /* the first of those may have been made before the target */
+    int64_t time_ms; /* of `before`; 0 = unknown */
 };
 
 static bool scan_change(void *self, const struct change *change, struct usher_error *err)
@@ -21,12 +22,13 @@ static bool scan_change(void *self, const struct change *change, struct usher_er
     struct scan *scan = self;
 
     (void)err;
+    scan->is_late = scan->has_passed ? scan->is_late : change->is_late;
     scan->has_passed |= change->time_ms >= scan->target_ms;
     if (scan->has_passed && scan->before == change->revision) /* a revision is restored completely or not at all */
         scan->before--;
     if (!scan->has_passed) {
         scan->before = change->revision;
-        scan->time_ms = change->time_ms;
+        scan->time_ms = change->is_late ? 0 : change->time_ms;
     }
     return true;
 }
@@ -34,20 +36,26 @@ static bool scan_change(void *self, const struct change *change, struct usher_er
 static bool resolve_time(struct backup *backup, struct usher_error *err)
 {
     struct timeline_goal *goal = &backup->goal;
-    struct timeline_moment moment = timeline_locate(&backup->timeline, goal->cluster, goal->time, 0);
+    struct timeline_moment moment;
 
+    if (!backup_list_time(backup, err))
+        return false;
+    moment = timeline_locate(&backup->timeline, goal->cluster, goal->time, 0);
     while (moment.next != NULL) {
         struct scan scan = {.target_ms = backup->request.target.time_ms};
         const struct change_sink sink = {&scan, scan_change, NULL};
-        bool is_read = backup_read_segment(backup, moment.next, moment.before + 1, UINT64_MAX, &sink, err);
+        bool is_read = backup_read_segment(backup, moment.next, moment.existed + 1, UINT64_MAX, &sink, err);
         if (!is_read && !moment.next->is_unreadable)
             return false;
-        if (is_read && scan.has_passed) {
+        if (is_read && scan.has_passed && !scan.is_late) {
             goal->revision = timeline_last_before(&moment, scan.before);
             return goal->revision > 0 || backup_refuse_time(backup, moment.existed, err);
         }
-        moment =
-            timeline_locate(&backup->timeline, goal->cluster, goal->time, is_read ? moment.next->last : moment.before);
+        /* Another member may have received the same change in time. */
+        moment.next->lacks_time = is_read && scan.has_passed;
+        backup->has_late_changes |= moment.next->lacks_time;
+        moment = timeline_locate(&backup->timeline, goal->cluster, goal->time,
+                                 is_read && scan.before > 0 ? scan.before : moment.before);
     }
     goal->revision = moment.existed;
     if (!moment.is_confirmed)
@@ -79,17 +87,16 @@ static bool resolve(struct backup *backup, uint64_t first, struct usher_error *e
     const struct timeline_request *request = &backup->request;
     struct timeline_goal *goal = &backup->goal;
     struct timeline_choice choice;
-    struct timeline_extent extent;
 
     goal->time = snapshot_time_from_unix(request->target.time_ms / 1000);
     choice = choose_cluster(backup, first);
     if (cluster_id_is_known(choice.rival))
         return backup_refuse_rivals(backup, choice, err);
-    extent = timeline_extent_of(&backup->timeline, choice.cluster);
-    backup->result.has_segments = extent.has_segments;
-    backup->result.cluster = goal->cluster = choice.cluster;
+    if (!backup_select_cluster(backup, choice.cluster, err))
+        return false;
     goal->is_minimum = !backup_has_target(backup);
-    goal->revision = goal->is_minimum ? extent.newest : request->target.revision;
+    goal->revision =
+        goal->is_minimum ? timeline_extent_of(&backup->timeline, goal->cluster).newest : request->target.revision;
     if (request->target.time_ms > 0 && !resolve_time(backup, err))
         return false;
     if (request->confirmed > 0 && request->confirmed < goal->revision && request->target.revision == 0) {
@@ -109,8 +116,11 @@ static bool find_base(struct backup *backup, struct usher_error *err)
             return backup_refuse_plan(backup, &plan, err);
         if (plan.base == backup->copied)
             break;
-        if (backup_read_snapshot(backup, plan.base, err))
+        if (backup_read_snapshot(backup, plan.base, err)) {
+            if (!backup_list_revisions(backup, plan.base->name.revision, backup->goal.revision, err))
+                return false;
             continue;
+        }
         reason = usher_error_is_out_of_memory(err) ? REASON_UNKNOWN : backup->request.store->result.reason;
         if (reason == REASON_STORE_INCOMPLETE || reason == REASON_STORE_DAMAGED || reason == REASON_STORE_UNSUPPORTED)
             backup_advise_earlier(backup, plan.base, err);
@@ -303,7 +313,39 @@ static bool replay_from(struct backup *backup, uint64_t first, const struct chan
     return true;
 }
 
-/* No snapshot is downloaded if the segments reach the target. */
+/* The revision after the last one that the names show to be earlier than the time; 0 = they show none. */
+static bool find_first_after(struct backup *backup, int64_t time_s, uint64_t *out, struct usher_error *err)
+{
+    const struct timeline_goal *goal = &backup->goal;
+    uint64_t time = snapshot_time_from_unix(time_s), existed;
+
+    if (!backup_list_revisions(backup, timeline_snapshot_before(&backup->timeline, goal->cluster, time), goal->revision,
+                               err))
+        return false;
+    existed = timeline_locate(&backup->timeline, goal->cluster, time, 0).existed;
+    *out = existed > 0 ? existed + 1 : 0;
+    return true;
+}
+
+/* The start of the recent changes before the goal; 0 = all are recent, or no segment has the goal. */
+static bool find_recent(struct backup *backup, uint64_t *out, struct usher_error *err)
+{
+    const struct timeline_goal *goal = &backup->goal;
+    struct timeline_chain chain = {.cluster = goal->cluster, .reached = goal->revision - 1};
+    const struct timeline_segment *last;
+    uint64_t by_count = goal->revision > TIMELINE_RECENT_REVISIONS ? goal->revision - TIMELINE_RECENT_REVISIONS + 1 : 0;
+
+    *out = 0;
+    if (!backup_list_revisions(backup, goal->revision, goal->revision, err))
+        return false;
+    last = timeline_chain_next(&backup->timeline, &chain);
+    if (last != NULL && !find_first_after(backup, snapshot_time_to_unix(last->time) - TIMELINE_RECENT_S, out, err))
+        return false;
+    *out = by_count < *out ? by_count : *out;
+    return true;
+}
+
+/* Of the listed files. No snapshot is downloaded if the segments reach the target. */
 static bool find_oldest(struct backup *backup, uint64_t *out, struct usher_error *err)
 {
     const struct timeline_goal *goal = &backup->goal;
@@ -320,11 +362,34 @@ static bool find_oldest(struct backup *backup, uint64_t *out, struct usher_error
     return true;
 }
 
-bool timeline_replay(const struct timeline_request *request, uint64_t first, const char *directory,
-                     const struct change_sink *sink, uint64_t *out_first, struct usher_error *err)
+/* A gap after a start that the user gave is an error. Any other start is after the last gap. */
+static bool find_start(struct backup *backup, struct history_target from, struct timeline_start *out,
+                       struct usher_error *err)
+{
+    uint64_t first = from.revision, recent = 0, oldest = 0;
+
+    if (from.time_ms > 0 && !find_first_after(backup, from.time_ms / 1000, &first, err))
+        return false;
+    out->is_later = from.time_ms > 0 && first == 0;
+    if (out->is_later) {
+        oldest = timeline_extent_of(&backup->timeline, backup->goal.cluster).oldest;
+        first = timeline_run_start(&backup->timeline, backup->goal.cluster, oldest) > 0 ? oldest : oldest + 1;
+    }
+    if (first > 0) {
+        out->revision = first > EMPTY_REVISION ? first : EMPTY_REVISION + 1;
+        return backup_list_revisions(backup, out->revision, backup->goal.revision, err);
+    }
+    if (!find_recent(backup, &recent, err) || !find_oldest(backup, &oldest, err))
+        return false;
+    out->revision = recent > oldest ? recent : oldest;
+    return true;
+}
+
+bool timeline_replay(const struct timeline_request *request, struct history_target from, const char *directory,
+                     const struct change_sink *sink, struct timeline_start *out_start, struct usher_error *err)
 {
     struct backup *backup = begin(request, err);
-    uint64_t oldest = 0;
+    struct timeline_start start = {0};
     size_t unreadable_count;
     bool is_done;
 
@@ -332,15 +397,14 @@ bool timeline_replay(const struct timeline_request *request, uint64_t first, con
         return false;
     snprintf(backup->path, sizeof backup->path, "%s/.usher-history-%ld.db", directory, (long)getpid());
     backup->hides_copy = true;
-    is_done = backup_open(backup, err) && resolve(backup, first, err) && find_oldest(backup, &oldest, err);
+    is_done = backup_open(backup, err) && resolve(backup, from.revision, err) && find_start(backup, from, &start, err);
     unreadable_count = backup->unreadable_count;
-    first = first == 0 ? oldest : first > EMPTY_REVISION ? first : EMPTY_REVISION + 1;
-    is_done = is_done && replay_from(backup, first, sink, err);
+    is_done = is_done && replay_from(backup, start.revision, sink, err);
     if (!is_done && backup->unreadable_count > unreadable_count) /* its checksum comes after its changes */
         usher_error_next(err, "do not rely on what was listed from that file. Move it out of the location, and run "
                               "this again: other files may have the same changes");
     if (is_done)
-        *out_first = first;
+        *out_start = start;
     end(backup);
     return is_done;
 }

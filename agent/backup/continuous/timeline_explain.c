@@ -28,6 +28,13 @@ static void add_ranges(const struct backup *backup, struct usher_error *err)
 
     if (backup->result.skipped[0] != '\0')
         usher_error_seen(err, "%.400s; ", backup->result.skipped);
+    if (!backup_is_fully_listed(backup)) {
+        usher_error_seen(err,
+                         "the backup of cluster %" PRIx64 " ends with revision %" PRIu64
+                         "; `etcd-usher snapshot LOCATION --list` shows its ranges",
+                         extent.cluster.value, extent.newest);
+        return;
+    }
     if (backup->is_single && !extent.has_segments && copied != NULL) {
         usher_error_seen(err, "%s has the revisions %" PRIu64 " to %" PRIu64, backup->result.base,
                          copied->compacted > 0 ? copied->compacted : 1, copied->revision);
@@ -158,18 +165,20 @@ bool backup_refuse_histories(struct backup *backup, const struct timeline_segmen
     return refuse(backup, REASON_TIMELINE_DIVERGED, err);
 }
 
-void backup_advise_earlier(const struct backup *backup, const struct timeline_snapshot *corrupt,
-                           struct usher_error *err)
+void backup_advise_earlier(struct backup *backup, const struct timeline_snapshot *corrupt, struct usher_error *err)
 {
     struct timeline earlier = backup->timeline;
     const struct timeline_snapshot *base;
     char location[STORE_TEXT_BYTES];
+    struct usher_error ignored;
     uint64_t reached;
 
     earlier.snapshot_count = (size_t)(corrupt - earlier.snapshots);
     base = timeline_plan(&earlier, &backup->goal).base;
-    reached = base != NULL ? timeline_reach(&earlier, backup->goal.cluster, base->name.revision) : 0;
-    if (base == NULL || reached == base->name.revision)
+    if (base == NULL || !backup_list_revisions(backup, base->name.revision, backup->goal.revision, &ignored))
+        return;
+    reached = timeline_reach(&backup->timeline, backup->goal.cluster, base->name.revision);
+    if (reached == base->name.revision)
         return;
     backup_locate(backup, base, location);
     usher_error_next(err, ". Segments continue an earlier one: %s%s --to-revision=%" PRIu64 "%s",
@@ -184,7 +193,8 @@ bool backup_refuse_time(struct backup *backup, uint64_t before, struct usher_err
     char time[UTC_TIME_BYTES];
 
     usher_error_set(err, "the revision at %s is unknown: %s", timeline_time_text(backup->request.target.time_ms, time),
-                    is_gap                        ? "the backup has a gap there"
+                    backup->has_late_changes      ? "no agent measured the time of the changes around it"
+                    : is_gap                      ? "the backup has a gap there"
                     : backup->result.has_segments ? "the backup begins later"
                                                   : "only a continuous backup records times");
     add_ranges(backup, err);

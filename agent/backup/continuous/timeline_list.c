@@ -1,94 +1,27 @@
-/* Lists and reads the files of a backup. The store reads at its own location, so these functions move that. */
-#include <errno.h>
+/* Lists the names in a backup location. A year has millions of segments, so only those are listed that the question
+ * needs: each cluster's tail, which begins at its latest snapshot, and a window around the target. */
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/store/objects.h"
 #include "timeline_parts.h"
-#include "usher/backup/fold/snapshot_history.h"
+
+/* gcc 12's analyzer loses the array that append() stores in the timeline, and reports it as leaked. */
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wanalyzer-malloc-leak"
+#endif
 
 enum { CLUSTERS_MAX = 1024 };
 
-struct listing {
-    struct timeline *timeline;
-    size_t capacity;           /* of its segments */
-    struct cluster_id cluster; /* whose folder is being listed */
-    size_t cluster_count;
-    struct cluster_id clusters[CLUSTERS_MAX];
-};
-
 static bool refuse_too_many(struct usher_error *err)
 {
-    usher_error_set(err, "the backup location has too many segments to list");
+    usher_error_set(err, "this needs too many segments of the backup location");
     usher_error_seen(err, "the limit is %d segments of %d clusters", TIMELINE_SEGMENTS_MAX, CLUSTERS_MAX);
-    return usher_error_next(err, "give the full name of a snapshot, or delete the oldest objects in changes-*/");
+    return usher_error_next(err, "choose a shorter range, or give the full name of a snapshot near the target");
 }
 
-static bool add_folder(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err)
-{
-    struct listing *listing = self;
-    struct cluster_id cluster;
-
-    (void)bytes;
-    if (!is_folder || !segment_folder_read(name, &cluster))
-        return true;
-    if (listing->cluster_count == CLUSTERS_MAX)
-        return refuse_too_many(err);
-    listing->clusters[listing->cluster_count++] = cluster;
-    return true;
-}
-
-static bool add_segment(void *self, const char *text, uint64_t bytes, bool is_folder, struct usher_error *err)
-{
-    struct listing *listing = self;
-    struct timeline *timeline = listing->timeline;
-    struct segment_name name;
-
-    (void)bytes;
-    if (is_folder || !segment_name_read(text, &name))
-        return true;
-    if (timeline->segment_count == listing->capacity) {
-        size_t capacity = listing->capacity == 0 ? 1024 : 2 * listing->capacity;
-        struct timeline_segment *segments;
-        if (capacity > TIMELINE_SEGMENTS_MAX)
-            return refuse_too_many(err);
-        segments = reallocarray(timeline->segments, capacity, sizeof *segments);
-        if (segments == NULL)
-            return usher_error_set(err, "out of memory");
-        timeline->segments = segments;
-        listing->capacity = capacity;
-    }
-    timeline->segments[timeline->segment_count++] = (struct timeline_segment){.cluster = listing->cluster,
-                                                                              .first = name.first,
-                                                                              .last = name.last,
-                                                                              .time = name.time,
-                                                                              .is_encrypted = name.is_encrypted};
-    return true;
-}
-
-/* `only` 0 = of all clusters. */
-static bool list_segments(struct store *store, const struct store_limits *limits, struct cluster_id only,
-                          struct timeline *timeline, struct usher_error *err)
-{
-    struct listing listing = {
-        .timeline = timeline, .cluster_count = cluster_id_is_known(only) ? 1 : 0, .clusters = {only}};
-    const struct object_visitor folders = {&listing, add_folder}, segments = {&listing, add_segment};
-    bool is_listed = cluster_id_is_known(only) || store_object_list(store, "", &folders, limits, err);
-
-    for (size_t i = 0; i < listing.cluster_count && is_listed; i++) {
-        char folder[SEGMENT_NAME_BYTES];
-        listing.cluster = listing.clusters[i];
-        segment_folder_write(listing.cluster, folder);
-        is_listed = store_object_list(store, folder, &segments, limits, err);
-    }
-    if (timeline->segment_count > 1)
-        qsort(timeline->segments, timeline->segment_count, sizeof *timeline->segments, timeline_segment_compare);
-    return is_listed;
-}
-
-static bool set_snapshots(struct timeline *timeline, const struct snapshot_name *names, size_t count,
-                          struct usher_error *err)
+/* --- snapshots ---------------------------------------------------------------------------------------------------- */
+bool timeline_set_snapshots(struct timeline *timeline, const struct snapshot_name *names, size_t count,
+                            struct usher_error *err)
 {
     timeline->snapshots = calloc(count + 1, sizeof *timeline->snapshots);
     if (timeline->snapshots == NULL)
@@ -99,24 +32,16 @@ static bool set_snapshots(struct timeline *timeline, const struct snapshot_name 
     return true;
 }
 
-static bool list_snapshots(struct store *store, const struct store_limits *limits, struct timeline *timeline,
-                           struct usher_error *err)
+bool timeline_list_snapshots(struct store *store, const struct store_limits *limits, struct timeline *timeline,
+                             struct usher_error *err)
 {
     struct name_list list = {0};
     bool is_listed;
 
     store->limits = *limits;
-    is_listed = store_list_names(store, &list, err) && set_snapshots(timeline, list.names, list.count, err);
+    is_listed = store_list_names(store, &list, err) && timeline_set_snapshots(timeline, list.names, list.count, err);
     free(list.names);
     return is_listed;
-}
-
-bool timeline_list(struct store *store, const struct store_limits *limits, struct timeline *out,
-                   struct usher_error *err)
-{
-    *out = (struct timeline){0};
-    return list_segments(store, limits, (struct cluster_id){0}, out, err) &&
-           (out->segment_count == 0 || list_snapshots(store, limits, out, err));
 }
 
 void timeline_free(struct timeline *timeline)
@@ -126,198 +51,270 @@ void timeline_free(struct timeline *timeline)
     *timeline = (struct timeline){0};
 }
 
-/* --- one use of a backup ------------------------------------------------------------------------------------------ */
-/* The segments are listed only for a target that may need them, since the credentials may not allow it. */
-static bool open_single(struct backup *backup, struct usher_error *err)
+/* --- the segments of one cluster ---------------------------------------------------------------------------------- */
+struct listing {
+    struct timeline *timeline;
+    struct cluster_id cluster;
+    uint64_t from, to;   /* the first revisions of the wanted segments, both included */
+    uint64_t until_time; /* ends the listing early, with the first revisions that only later segments have; 0 = never */
+    uint64_t earlier_end, later_end; /* of the segments up to that time; of the first one beyond those. 0 = none */
+    bool joins;                      /* consecutive segments become one entry, which names no file */
+    size_t count;                    /* of the entries that were added */
+    bool has_enough;
+};
+
+static bool append(struct timeline *timeline, const struct timeline_segment *segment, struct usher_error *err)
 {
-    const struct timeline_request *request = &backup->request;
-    char *path = backup->folder.path, *slash = strrchr(path, '/');
-    struct snapshot_name name = {0};
-    bool has_our_name = snapshot_name_read(slash != NULL ? slash + 1 : path, &name);
-
-    if (slash == NULL)
-        path[0] = '\0';
-    else if (slash == path)
-        path[1] = '\0'; /* the root directory keeps its slash */
-    else
-        *slash = '\0';
-    backup->folder.is_single = false;
-    request->store->location = backup->folder;
-    return set_snapshots(&backup->timeline, &name, 1, err) &&
-           (!has_our_name || (request->target.time_ms == 0 && request->target.revision <= name.revision) ||
-            list_segments(request->store, request->limits, name.cluster, &backup->timeline, err));
-}
-
-bool backup_open(struct backup *backup, struct usher_error *err)
-{
-    struct store *store = backup->request.store;
-    const struct store_limits *limits = backup->request.limits;
-    struct store_location found = {0};
-    bool is_found;
-
-    backup->given = backup->folder = store->location;
-    store->limits = *limits;
-    store_location_format(&store->location, store->fetched);
-    is_found = store_find(store, &found, err);
-    /* A target does not depend on which snapshot is the newest. */
-    if (!is_found && !(backup_has_target(backup) && store->result.reason == REASON_STORE_AMBIGUOUS))
-        return false;
-    backup->is_single = is_found && strcmp(found.path, backup->given.path) == 0;
-    if (backup->is_single)
-        return open_single(backup, err);
-    if (!list_snapshots(store, limits, &backup->timeline, err))
-        return false;
-    if (backup->timeline.snapshot_count == 0) /* otherwise err is that of store_find() */
-        return is_found && usher_error_set(err, "the snapshots in %s were deleted just now", store->fetched);
-    return list_segments(store, limits, (struct cluster_id){0}, &backup->timeline, err);
-}
-
-void backup_find_continuation(struct backup *backup)
-{
-    struct timeline_result *result = &backup->result;
-    struct store *store = backup->request.store;
-    struct usher_error ignored;
-    uint64_t reached;
-
-    store->location = backup->folder;
-    if (!cluster_id_is_known(result->cluster) ||
-        !list_segments(store, backup->request.limits, result->cluster, &backup->timeline, &ignored))
-        return;
-    reached = timeline_reach(&backup->timeline, result->cluster, result->revision);
-    result->continues_to = reached > result->revision ? reached : 0;
-    result->newest = timeline_extent_of(&backup->timeline, result->cluster).newest;
-}
-
-static void drop_copy(struct backup *backup)
-{
-    if (backup->hidden != NULL)
-        (void)fclose(backup->hidden);
-    backup->hidden = NULL;
-    backup->copied = NULL;
-}
-
-void backup_close(struct backup *backup)
-{
-    struct store *store = backup->request.store;
-
-    store->location = backup->given;
-    if (backup->refusal != REASON_UNKNOWN)
-        store->result.reason = backup->refusal;
-    timeline_free(&backup->timeline);
-    drop_copy(backup);
-}
-
-static struct store_location location_of(const struct backup *backup, const struct timeline_snapshot *snapshot)
-{
-    struct store_location location = backup->given;
-    char name[SNAPSHOT_NAME_BYTES];
-
-    snapshot_name_write(&snapshot->name, name);
-    location.is_single = backup->is_single || store_location_join(&backup->folder, name, &location, NULL);
-    return location;
-}
-
-void backup_locate(const struct backup *backup, const struct timeline_snapshot *snapshot, char out[STORE_TEXT_BYTES])
-{
-    const struct store_location location = location_of(backup, snapshot);
-
-    store_location_format(&location, out);
-}
-
-bool backup_read_snapshot(struct backup *backup, struct timeline_snapshot *snapshot, struct usher_error *err)
-{
-    struct store *store = backup->request.store;
-    struct snapshot_history history = {.revision = snapshot->name.revision > 0 ? snapshot->name.revision : 1};
-    const char *path = backup->path[0] != '\0' ? backup->path : NULL;
-
-    if (backup->copied == snapshot)
-        return true;
-    drop_copy(backup);
-    store->location = location_of(backup, snapshot);
-    if (!store_fetch(store, backup->request.limits, path, err))
-        return false;
-    backup->result.stored = store->result;
-    store->result.reason = REASON_STORE_UNREADABLE; /* of any later failure */
-    /* A snapshot that is used as it is need not have a readable history. */
-    if (path != NULL && !snapshot_history_read(path, &history, err) &&
-        (!backup->goal.is_minimum || backup->result.has_segments))
-        return usher_error_wrap(err, "%s", store->fetched);
-    if (backup->hides_copy && ((backup->hidden = fopen(backup->path, "re")) == NULL || unlink(backup->path) != 0))
-        return usher_error_errno(err, errno, "cannot open %s", backup->path);
-    snapshot->revision = backup->result.base_revision = history.revision;
-    snapshot->compacted = history.compacted;
-    memcpy(backup->result.base, store->fetched, sizeof backup->result.base);
-    backup->copied = snapshot;
+    if (timeline->segment_count == timeline->segment_capacity) {
+        size_t capacity = timeline->segment_capacity == 0 ? 1024 : 2 * timeline->segment_capacity;
+        struct timeline_segment *segments;
+        if (capacity > TIMELINE_SEGMENTS_MAX)
+            return refuse_too_many(err);
+        segments = reallocarray(timeline->segments, capacity, sizeof *segments);
+        if (segments == NULL)
+            return usher_error_set(err, "out of memory");
+        timeline->segments = segments;
+        timeline->segment_capacity = capacity;
+    }
+    timeline->segments[timeline->segment_count++] = *segment;
     return true;
 }
 
-struct reading {
-    struct segment_parser *parser;
-    const struct change_sink *sink;
-    uint64_t first, last;
-    bool has_parser_failed, has_sink_failed;
+/* The first entry stays as it is, because its time tells when the cluster began. */
+static bool join_previous(const struct listing *listing, const struct segment_name *name)
+{
+    struct timeline_segment *previous;
+
+    if (!listing->joins || listing->count < 2)
+        return false;
+    previous = &listing->timeline->segments[listing->timeline->segment_count - 1];
+    if (name->first < previous->first || name->first > previous->last + 1)
+        return false;
+    if (name->last > previous->last) {
+        previous->last = name->last;
+        previous->time = name->time;
+    }
+    return true;
+}
+
+static uint64_t last_wanted(const struct listing *listing)
+{
+    return listing->later_end > 0 && listing->later_end < listing->to ? listing->later_end : listing->to;
+}
+
+/* A later segment may only be a duplicate, from a member that read a backlog. */
+static void note_time(struct listing *listing, const struct segment_name *name)
+{
+    if (name->time <= listing->until_time && name->last > listing->earlier_end)
+        listing->earlier_end = name->last;
+    if (listing->later_end <= listing->earlier_end)
+        listing->later_end = name->last > listing->earlier_end ? name->last : 0;
+}
+
+static bool add_segment(void *self, const char *text, uint64_t bytes, bool is_folder, struct usher_error *err)
+{
+    struct listing *listing = self;
+    struct segment_name name;
+
+    (void)bytes;
+    if (is_folder || !segment_name_read(text, &name))
+        return true;
+    listing->has_enough |= name.first > last_wanted(listing);
+    if (name.first > last_wanted(listing) || join_previous(listing, &name))
+        return true;
+    if (listing->until_time > 0)
+        note_time(listing, &name);
+    listing->count++;
+    return append(listing->timeline,
+                  &(struct timeline_segment){.cluster = listing->cluster,
+                                             .first = name.first,
+                                             .last = name.last,
+                                             .time = name.time,
+                                             .is_encrypted = name.is_encrypted},
+                  err);
+}
+
+static bool list_segments(struct store *store, const struct store_limits *limits, struct listing *listing,
+                          struct usher_error *err)
+{
+    struct timeline *timeline = listing->timeline;
+    char folder[SEGMENT_NAME_BYTES], after[SEGMENT_NAME_BYTES];
+    const struct object_visitor visitor = {.self = listing,
+                                           .visit = add_segment,
+                                           .after = listing->from > 0 ? after : NULL,
+                                           .has_enough = &listing->has_enough};
+    bool is_listed;
+
+    segment_folder_write(listing->cluster, folder);
+    segment_name_start(listing->from, after);
+    is_listed = store_object_list(store, folder, &visitor, limits, err);
+    if (timeline->segment_count > 1)
+        qsort(timeline->segments, timeline->segment_count, sizeof *timeline->segments, timeline_segment_compare);
+    return is_listed;
+}
+
+/* --- all clusters ------------------------------------------------------------------------------------------------- */
+struct folders {
+    size_t count;
+    struct cluster_id clusters[CLUSTERS_MAX];
 };
 
-static bool pass_change(void *self, const struct change *change, struct usher_error *err)
+static bool add_folder(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err)
 {
-    struct reading *reading = self;
+    struct folders *folders = self;
+    struct cluster_id cluster;
 
-    reading->has_sink_failed = change->revision >= reading->first && change->revision <= reading->last &&
-                               !reading->sink->take(reading->sink->self, change, err);
-    return !reading->has_sink_failed;
-}
-
-static bool pass_lease(void *self, int64_t lease, int64_t ttl_s, struct usher_error *err)
-{
-    struct reading *reading = self;
-
-    reading->has_sink_failed =
-        reading->sink->take_lease != NULL && !reading->sink->take_lease(reading->sink->self, lease, ttl_s, err);
-    return !reading->has_sink_failed;
-}
-
-static bool parse_piece(void *self, const void *piece, size_t bytes, struct usher_error *err)
-{
-    struct reading *reading = self;
-
-    reading->has_parser_failed = !segment_parser_add(reading->parser, piece, bytes, err);
-    return !reading->has_parser_failed;
-}
-
-static bool is_fault_of_file(const struct reading *reading, enum reason reason)
-{
-    return !reading->has_sink_failed && (reading->has_parser_failed || reason == REASON_STORE_NOT_FOUND ||
-                                         reason == REASON_STORE_INCOMPLETE || reason == REASON_STORE_UNSUPPORTED);
-}
-
-bool backup_read_segment(struct backup *backup, struct timeline_segment *segment, uint64_t first, uint64_t last,
-                         const struct change_sink *sink, struct usher_error *err)
-{
-    const struct segment_name name = backup_segment_name(segment);
-    struct store *store = backup->request.store;
-    struct reading reading = {.sink = sink, .first = first, .last = last};
-    const struct change_sink filter = {&reading, pass_change, pass_lease};
-    const struct byte_sink reader = {&reading, parse_piece};
-    char folder[SEGMENT_NAME_BYTES], file[SEGMENT_NAME_BYTES];
-    bool is_read;
-
-    reading.parser = segment_parser_new(segment->cluster, &name, &filter, err);
-    if (reading.parser == NULL)
-        return false;
-    segment_folder_write(segment->cluster, folder);
-    segment_name_write(&name, file);
-    store->location = backup->folder;
-    is_read = store_object_read(store, folder, file, &reader, backup->request.limits, err);
-    reading.has_parser_failed |= is_read && !segment_parser_end(reading.parser, err);
-    segment_parser_free(reading.parser);
-    if (is_read && !reading.has_parser_failed)
+    (void)bytes;
+    if (!is_folder || !segment_folder_read(name, &cluster))
         return true;
-    if (reading.has_parser_failed && !reading.has_sink_failed)
-        usher_error_wrap(err, "%s/%s", folder, file);
-    if (is_fault_of_file(&reading, store->result.reason) && !usher_error_is_out_of_memory(err)) {
-        segment->is_unreadable = true;
-        backup->unreadable_count++;
-        message_quote(&err->message, backup->result.skipped, sizeof backup->result.skipped);
+    if (folders->count == CLUSTERS_MAX)
+        return refuse_too_many(err);
+    folders->clusters[folders->count++] = cluster;
+    return true;
+}
+
+static bool list_folders(struct store *store, const struct store_limits *limits, struct folders *out,
+                         struct usher_error *err)
+{
+    const struct object_visitor visitor = {.self = out, .visit = add_folder, .prefix = SEGMENT_FOLDER_PREFIX};
+
+    return store_object_list(store, "", &visitor, limits, err);
+}
+
+/* A cluster without a snapshot has no tail. Nothing can be restored from it, so its ranges are enough. */
+static bool list_clusters(struct store *store, const struct store_limits *limits, const struct folders *folders,
+                          enum timeline_scope scope, struct timeline *timeline, struct usher_error *err)
+{
+    for (size_t i = 0; i < folders->count; i++) {
+        uint64_t latest =
+            scope == TIMELINE_TAILS ? timeline_snapshot_before(timeline, folders->clusters[i], UINT64_MAX) : 0;
+        struct listing listing = {.timeline = timeline,
+                                  .cluster = folders->clusters[i],
+                                  .from = timeline_listing_start(latest),
+                                  .to = UINT64_MAX,
+                                  .joins = latest == 0};
+        if (!list_segments(store, limits, &listing, err))
+            return false;
     }
-    return false;
+    return true;
+}
+
+bool timeline_list(struct store *store, const struct store_limits *limits, enum timeline_scope scope,
+                   struct timeline *out, struct usher_error *err)
+{
+    struct folders folders = {0};
+    bool is_listed;
+
+    *out = (struct timeline){0};
+    is_listed = list_folders(store, limits, &folders, err) &&
+                (folders.count == 0 || (timeline_list_snapshots(store, limits, out, err) &&
+                                        list_clusters(store, limits, &folders, scope, out, err)));
+    if (!is_listed)
+        timeline_free(out);
+    return is_listed;
+}
+
+/* --- one use of a backup ------------------------------------------------------------------------------------------ */
+bool backup_list_newest(struct backup *backup, struct usher_error *err)
+{
+    const struct timeline_request *request = &backup->request;
+    struct folders folders = {0};
+
+    return list_folders(request->store, request->limits, &folders, err) &&
+           list_clusters(request->store, request->limits, &folders, TIMELINE_TAILS, &backup->timeline, err);
+}
+
+static bool list_for_goal(struct backup *backup, struct listing *listing, struct usher_error *err)
+{
+    bool is_listed;
+
+    listing->timeline = &backup->timeline;
+    backup->request.store->location = backup->folder;
+    is_listed = list_segments(backup->request.store, backup->request.limits, listing, err);
+    backup->result.has_segments |= listing->count > 0;
+    return is_listed;
+}
+
+static bool list_tail(struct backup *backup, struct cluster_id cluster, uint64_t revision, struct usher_error *err)
+{
+    backup->tail_from = timeline_listing_start(revision);
+    return list_for_goal(backup, &(struct listing){.cluster = cluster, .from = backup->tail_from, .to = UINT64_MAX},
+                         err);
+}
+
+/* The credentials may not allow a listing of the other snapshots. The tail then begins at the named one. */
+bool backup_list_beside(struct backup *backup, struct cluster_id cluster, struct usher_error *err)
+{
+    uint64_t latest = backup->timeline.snapshots[0].name.revision;
+    struct timeline others = {0};
+    struct usher_error ignored;
+
+    backup->request.store->location = backup->folder;
+    if (timeline_list_snapshots(backup->request.store, backup->request.limits, &others, &ignored) &&
+        timeline_snapshot_before(&others, cluster, UINT64_MAX) > latest)
+        latest = timeline_snapshot_before(&others, cluster, UINT64_MAX);
+    timeline_free(&others);
+    return list_tail(backup, cluster, latest, err);
+}
+
+bool backup_select_cluster(struct backup *backup, struct cluster_id cluster, struct usher_error *err)
+{
+    const struct timeline_extent extent = timeline_extent_of(&backup->timeline, cluster);
+    uint64_t latest = timeline_snapshot_before(&backup->timeline, cluster, UINT64_MAX);
+    struct timeline *timeline = &backup->timeline;
+    size_t kept = 0;
+
+    backup->result.cluster = backup->goal.cluster = cluster;
+    backup->result.has_segments = extent.has_segments;
+    if (backup->is_single)
+        return true;
+    backup->tail_from = timeline_listing_start(latest);
+    if (latest > 0)
+        return true;
+    for (size_t i = 0; i < timeline->segment_count; i++) /* its entries are ranges, and not files */
+        if (!cluster_id_equals(timeline->segments[i].cluster, cluster))
+            timeline->segments[kept++] = timeline->segments[i];
+    timeline->segment_count = kept;
+    return list_tail(backup, cluster, extent.newest, err);
+}
+
+/* Widens the window at each end, so that no segment is listed twice. */
+static bool cover(struct backup *backup, uint64_t from, uint64_t to, uint64_t until_time, struct usher_error *err)
+{
+    struct listing below = {.cluster = backup->goal.cluster, .from = from};
+    struct listing above = {.cluster = backup->goal.cluster, .until_time = until_time};
+
+    if (from >= backup->tail_from)
+        return true;
+    if (backup->window_end == 0)
+        backup->window_from = backup->window_end = from;
+    below.to = backup->window_from - 1;
+    if (from < backup->window_from && !list_for_goal(backup, &below, err))
+        return false;
+    backup->window_from = from < backup->window_from ? from : backup->window_from;
+    above.from = backup->window_end;
+    above.to = to < backup->tail_from ? to : backup->tail_from - 1;
+    if (above.from > above.to)
+        return true;
+    if (!list_for_goal(backup, &above, err))
+        return false;
+    backup->window_end = last_wanted(&above) + 1;
+    return true;
+}
+
+bool backup_list_revisions(struct backup *backup, uint64_t first, uint64_t last, struct usher_error *err)
+{
+    return cover(backup, timeline_listing_start(first < last ? first : last), last, 0, err);
+}
+
+bool backup_list_time(struct backup *backup, struct usher_error *err)
+{
+    uint64_t before = timeline_snapshot_before(&backup->timeline, backup->goal.cluster, backup->goal.time);
+
+    return cover(backup, timeline_listing_start(before), UINT64_MAX, backup->goal.time, err);
+}
+
+bool backup_is_fully_listed(const struct backup *backup)
+{
+    return backup->tail_from == 0 || (backup->window_from == 0 && backup->window_end == backup->tail_from);
 }

@@ -1,5 +1,6 @@
-/* Shared by the files behind timeline.h: timeline_list.c lists and reads the files of a backup, timeline.c carries out
- * the plan, timeline_compare.c checks that its files agree, and timeline_explain.c words the refusals. */
+/* Shared by the files behind timeline.h: timeline_list.c lists the files of a backup, timeline_read.c reads them,
+ * timeline.c carries out the plan, timeline_compare.c checks that its files agree, and timeline_explain.c words the
+ * refusals. */
 #pragma once
 
 #include "backup/store/store_parts.h"
@@ -14,11 +15,15 @@ struct backup {
     bool is_single;               /* `given` is the only snapshot */
     struct timeline timeline;
     struct timeline_goal goal;
+    /* Which segments of the goal's cluster are listed, by their first revision: */
+    uint64_t tail_from;               /* all from here on; 0 also if none is to be listed */
+    uint64_t window_from, window_end; /* and these, without the end; `window_end` 0 = none */
     char path[PATH_BYTES + 128];      /* of the copy of a snapshot; "" = snapshots are only verified */
     bool hides_copy;                  /* it is unlinked at once, so that a killed command leaves no file */
     FILE *hidden;                     /* keeps that copy; NULL = none */
     struct timeline_snapshot *copied; /* the snapshot at `path`; NULL = none */
     size_t unreadable_count;          /* of the segments that this use found corrupt or missing */
+    bool has_late_changes;            /* a change near the target has no measured time */
     enum reason refusal;              /* REASON_UNKNOWN = none */
     struct timeline_result result;
 };
@@ -35,7 +40,27 @@ static inline struct segment_name backup_segment_name(const struct timeline_segm
 }
 
 /* -- timeline_list.c -- */
-/* Lists what the request needs. On success there is at least one snapshot. */
+USHER_MUST_CHECK bool timeline_set_snapshots(struct timeline *timeline, const struct snapshot_name *names, size_t count,
+                                             struct usher_error *err);
+USHER_MUST_CHECK bool timeline_list_snapshots(struct store *store, const struct store_limits *limits,
+                                              struct timeline *timeline, struct usher_error *err);
+/* The backup_ functions here invalidate all pointers to segments. */
+/* Lists the tail of each cluster in the folder. Its snapshots must be listed. */
+USHER_MUST_CHECK bool backup_list_newest(struct backup *backup, struct usher_error *err);
+/* Lists the tail of the cluster of a single snapshot. */
+USHER_MUST_CHECK bool backup_list_beside(struct backup *backup, struct cluster_id cluster, struct usher_error *err);
+/* Sets the cluster of the goal, to which the functions below apply. */
+USHER_MUST_CHECK bool backup_select_cluster(struct backup *backup, struct cluster_id cluster, struct usher_error *err);
+/* Lists each segment that has the revision `last`, or one from `first` up to it. */
+USHER_MUST_CHECK bool backup_list_revisions(struct backup *backup, uint64_t first, uint64_t last,
+                                            struct usher_error *err);
+/* Lists the segments from the last snapshot before the goal's time, up to the first one after that time. */
+USHER_MUST_CHECK bool backup_list_time(struct backup *backup, struct usher_error *err);
+/* False if a gap in the timeline may only be a part that is not listed. */
+bool backup_is_fully_listed(const struct backup *backup);
+
+/* -- timeline_read.c -- */
+/* Lists the snapshots, and the tails that the request needs. On success there is at least one snapshot. */
 USHER_MUST_CHECK bool backup_open(struct backup *backup, struct usher_error *err);
 void backup_close(struct backup *backup); /* also after a failed backup_open() */
 /* For a single snapshot that was read without a target: sets result.continues_to. Best effort. */
@@ -55,8 +80,7 @@ USHER_MUST_CHECK bool backup_check_one_history(struct backup *backup, struct ush
 
 /* -- timeline_explain.c -- */
 /* Adds to the error about a corrupt snapshot what an earlier one can restore. */
-void backup_advise_earlier(const struct backup *backup, const struct timeline_snapshot *corrupt,
-                           struct usher_error *err);
+void backup_advise_earlier(struct backup *backup, const struct timeline_snapshot *corrupt, struct usher_error *err);
 /* Sets result.ends_before_target. */
 void backup_warn_of_end(struct backup *backup);
 

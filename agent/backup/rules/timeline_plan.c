@@ -26,6 +26,22 @@ static uint64_t revision_of(const struct timeline_snapshot *snapshot)
     return snapshot->revision > 0 ? snapshot->revision : snapshot->name.revision;
 }
 
+/* --- what to list ------------------------------------------------------------------------------------------------- */
+uint64_t timeline_listing_start(uint64_t revision)
+{
+    return revision > SEGMENT_REVISIONS_MAX ? revision - SEGMENT_REVISIONS_MAX : 0;
+}
+
+uint64_t timeline_snapshot_before(const struct timeline *timeline, struct cluster_id cluster, uint64_t time)
+{
+    uint64_t revision = 0;
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++)
+        if (is_of(&timeline->snapshots[i], cluster) && timeline->snapshots[i].name.time < time)
+            revision = timeline->snapshots[i].name.revision;
+    return revision;
+}
+
 /* --- clusters ----------------------------------------------------------------------------------------------------- */
 static void extend(struct timeline_extent *extent, uint64_t first, uint64_t last, uint64_t time)
 {
@@ -290,7 +306,7 @@ static struct timeline_segment *segment_after(const struct timeline *timeline, s
     for (size_t i = 0; i < timeline->segment_count; i++) {
         struct timeline_segment *segment = &timeline->segments[i];
         if (cluster_id_equals(segment->cluster, cluster) && segment->last > revision && !segment->is_unreadable &&
-            (best == NULL || (segment->first <= revision + 1 && segment->time < best->time)))
+            !segment->lacks_time && (best == NULL || (segment->first <= revision + 1 && segment->time < best->time)))
             best = segment;
     }
     return best;
@@ -302,7 +318,6 @@ struct timeline_moment timeline_locate(const struct timeline *timeline, struct c
     struct timeline_moment moment = {.before = received_before(timeline, cluster, time, before)};
 
     moment.existed = moment.before;
-    moment.next = segment_after(timeline, cluster, moment.before);
     for (size_t i = 0; i < timeline->snapshot_count; i++) {
         const struct snapshot_name *name = &timeline->snapshots[i].name;
         if (!cluster_id_equals(name->cluster, cluster))
@@ -310,6 +325,7 @@ struct timeline_moment timeline_locate(const struct timeline *timeline, struct c
         moment.existed = name->time < time ? higher(moment.existed, name->revision) : moment.existed;
         moment.is_confirmed |= name->time > time && name->revision >= moment.before;
     }
+    moment.next = segment_after(timeline, cluster, moment.existed);
     moment.has_later = timeline_extent_of(timeline, cluster).newest > moment.existed;
     return moment;
 }

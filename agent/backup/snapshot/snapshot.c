@@ -281,9 +281,8 @@ static enum usher_exit take_from_cluster(struct copy *copy, struct deadline by, 
 static bool is_space_short(const struct snapshot_target *target)
 {
     int64_t free_bytes = data_dir_free_bytes(store_location(target->store)->path);
-    uint64_t bytes = store_written_bytes(target->store);
 
-    return free_bytes >= 0 && (uint64_t)free_bytes < bytes + bytes / 2 + ATOMIC_FILE_SPARE_BYTES;
+    return free_bytes >= 0 && (uint64_t)free_bytes < store_space_for_snapshot(store_written_bytes(target->store));
 }
 
 static bool has_diverged(const struct copy *copy)

@@ -52,19 +52,19 @@ static enum reason open_failure(const char *argument)
 }
 
 bool snapshot_list_segments(struct store *store, const struct store_limits *limits, const struct store_entry *entries,
-                            size_t count, struct timeline *out, struct usher_error *err)
+                            size_t count, enum timeline_scope scope, struct timeline *out, struct usher_error *err)
 {
     char location[STORE_TEXT_BYTES];
 
     store_location_format(store_location(store), location);
-    return (count == 1 && strcmp(entries[0].location, location) == 0) || timeline_list(store, limits, out, err);
+    return (count == 1 && strcmp(entries[0].location, location) == 0) || timeline_list(store, limits, scope, out, err);
 }
 
 uint64_t snapshot_newest_change(struct store *store, const struct store_limits *limits, struct cluster_id cluster)
 {
     struct timeline timeline;
     struct usher_error ignored;
-    bool is_listed = timeline_list(store, limits, &timeline, &ignored);
+    bool is_listed = timeline_list(store, limits, TIMELINE_TAILS, &timeline, &ignored);
     const struct timeline_extent extent = timeline_extent_of(&timeline, cluster);
 
     timeline_free(&timeline);
@@ -312,7 +312,7 @@ enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_er
     struct timeline timeline = {0};
     size_t count = 0;
     bool is_done = snapshot_open_location(admin, &store, err) && store_list(store, &limits, &entries, &count, err) &&
-                   snapshot_list_segments(store, &limits, entries, count, &timeline, err);
+                   snapshot_list_segments(store, &limits, entries, count, TIMELINE_RANGES, &timeline, err);
 
     if (is_done)
         is_done = print(store, wants_json, entries, count, &timeline, err);

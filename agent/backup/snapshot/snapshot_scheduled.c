@@ -104,7 +104,7 @@ bool scheduled_check_location(struct scheduled_run *run, const struct endpoint_v
     is_listed = store_list(run->target->store, &limits, &entries, &count, &why);
     if (is_listed && count > 0 &&
         (facts.revision == EMPTY_REVISION || !cluster_id_equals(entries[count - 1].name.cluster, facts.cluster)))
-        is_listed = timeline_list(run->target->store, &limits, &segments, &why);
+        is_listed = timeline_list(run->target->store, &limits, TIMELINE_TAILS, &segments, &why);
     is_accepted = judge(run, &facts, entries, count, &segments, err);
     if (!is_listed && facts.revision == EMPTY_REVISION)
         admin_print(run->admin,

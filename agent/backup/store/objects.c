@@ -2,11 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/store/s3/s3.h"
+#include "usher/volume/data_dir.h"
 
 enum { PIECE_BYTES = 32 * 1024 };
 
@@ -38,6 +40,41 @@ static bool create_folder(const struct store *store, const char *path, struct us
     if (parent >= 0)
         close(parent);
     return is_synced;
+}
+
+struct latest_snapshot {
+    struct snapshot_name name;
+    uint64_t bytes;
+};
+
+static bool note_snapshot(void *self, const struct folder_item *item, struct usher_error *err)
+{
+    struct latest_snapshot *latest = self;
+    struct snapshot_name name;
+
+    (void)err;
+    if (!item->is_folder && snapshot_name_read(item->name, &name) && snapshot_name_compare(&name, &latest->name) > 0)
+        *latest = (struct latest_snapshot){name, item->bytes};
+    return true;
+}
+
+/* Retention runs only after a snapshot, so a directory without the space for one would never be freed. */
+static bool leaves_space_for_snapshot(const struct store *store, uint64_t bytes, struct usher_error *err)
+{
+    struct latest_snapshot latest = {0};
+    const struct folder_visitor visitor = {.prefix = "etcd-", .visit = note_snapshot, .self = &latest};
+    int64_t free_bytes = data_dir_free_bytes(store->location.path);
+    uint64_t kept_bytes;
+
+    if (!store_file_walk(store->location.path, &visitor, err))
+        return false;
+    kept_bytes = store_space_for_snapshot(latest.bytes);
+    if (latest.bytes == 0 || free_bytes < 0 || (uint64_t)free_bytes >= bytes + kept_bytes)
+        return true;
+    usher_error_set(err, "the remaining space in %s is reserved for the next snapshot", store->location.path);
+    usher_error_seen(err, "%" PRId64 " MB are free, and %" PRIu64 " MB are reserved", free_bytes >> 20,
+                     kept_bytes >> 20);
+    return usher_error_next(err, "enlarge that volume, or lower --snapshot-keep or --snapshot-every");
 }
 
 static bool upload(struct store *store, int fd, uint64_t bytes, struct usher_error *err)
@@ -75,7 +112,8 @@ bool store_object_write(struct store *store, const char *folder, const char *nam
 
     store->limits = *limits;
     if (!locate(store, folder, name, &parent, &store->target, err) ||
-        (store->s3 == NULL && folder[0] != '\0' && !create_folder(store, parent.path, err)))
+        (store->s3 == NULL && folder[0] != '\0' && !create_folder(store, parent.path, err)) ||
+        (store->s3 == NULL && !leaves_space_for_snapshot(store, bytes, err)))
         return false;
     do {
         is_done = upload(store, fd, bytes, err) || exists(store);
@@ -152,7 +190,11 @@ bool store_object_list(struct store *store, const char *folder, const struct obj
                        const struct store_limits *limits, struct usher_error *err)
 {
     struct walk walk = {visitor, limits};
-    const struct folder_visitor each = {.prefix = "", .visit = visit, .self = &walk};
+    const struct folder_visitor each = {.prefix = visitor->prefix != NULL ? visitor->prefix : "",
+                                        .visit = visit,
+                                        .self = &walk,
+                                        .after = visitor->after,
+                                        .has_enough = visitor->has_enough};
     struct store_location parent;
     struct stat entry;
 
@@ -164,5 +206,5 @@ bool store_object_list(struct store *store, const char *folder, const struct obj
         return s3_walk(store->s3, &parent, limits, &each, err);
     if (stat(parent.path, &entry) == 0 ? !S_ISDIR(entry.st_mode) : errno == ENOENT || errno == ENOTDIR)
         return true;
-    return store_file_walk(parent.path, &each, err);
+    return store_file_walk_sorted(parent.path, &each, err);
 }

@@ -9,14 +9,17 @@
 struct object_visitor {
     void *self;
     bool (*visit)(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err);
+    const char *prefix;     /* only names that start with it are visited; NULL = all */
+    const char *after;      /* only greater names are visited; NULL = all */
+    const bool *has_enough; /* once `visit` sets this, the listing may end; NULL = never */
 };
 
 /* The suffix that this store gives new objects: ".gz" or ".gz.age". */
 const char *store_object_suffix(const struct store *store);
 
 /* Writes the first `bytes` of `fd`, a seekable file, as the object `folder`/`name`. `name` includes the suffix. The
- * object appears only when it is complete. An existing object is preserved, which is a success. Needs only write
- * permission. */
+ * object appears only when it is complete. An existing object is preserved, which is a success. In a bucket, it needs
+ * only write permission. In a directory, it fails rather than leave less than store_space_for_snapshot(). */
 USHER_MUST_CHECK bool store_object_write(struct store *store, const char *folder, const char *name, int fd,
                                          uint64_t bytes, const struct store_limits *limits, struct usher_error *err);
 /* Decrypts and unpacks an object. Its checksum comes last, so discard what was delivered if the call fails.
@@ -24,6 +27,7 @@ USHER_MUST_CHECK bool store_object_write(struct store *store, const char *folder
 USHER_MUST_CHECK bool store_object_read(struct store *store, const char *folder, const char *name,
                                         const struct byte_sink *sink, const struct store_limits *limits,
                                         struct usher_error *err);
-/* Visits the items directly in `folder` ("" = the location itself), in no particular order. An absent one is empty. */
+/* Visits the items directly in `folder` ("" = the location itself), the files in the order of their names. An absent
+ * folder is empty. */
 USHER_MUST_CHECK bool store_object_list(struct store *store, const char *folder, const struct object_visitor *visitor,
                                         const struct store_limits *limits, struct usher_error *err);

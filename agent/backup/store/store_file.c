@@ -23,6 +23,8 @@ bool store_file_directory_error(const char *directory, int number, struct usher_
                                                                   : "give this user read and write permission on it");
 }
 
+uint64_t store_space_for_snapshot(uint64_t bytes) { return bytes + bytes / 2 + ATOMIC_FILE_SPARE_BYTES; }
+
 /* A missing directory is not created: it usually means that a volume is not mounted, and the snapshot would end up on
  * the underlying disk. */
 bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *err)
@@ -41,7 +43,7 @@ bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *e
     return atomic_file_begin(&store->file, path, err) && atomic_file_has_space(&store->file, bytes, err);
 }
 
-static bool visit_entry(DIR *entries, const char *name, const struct folder_visitor *visitor, struct usher_error *err)
+bool store_file_visit(int directory_fd, const char *name, const struct folder_visitor *visitor, struct usher_error *err)
 {
     struct folder_item item = {.name = name};
     struct stat entry;
@@ -51,7 +53,7 @@ static bool visit_entry(DIR *entries, const char *name, const struct folder_visi
         strncmp(name, ATOMIC_FILE_TEMP_PREFIX, strlen(ATOMIC_FILE_TEMP_PREFIX)) == 0)
         return true;
     /* Unless retention has just deleted it, an unreadable entry may be the newest snapshot. */
-    if (fstatat(dirfd(entries), name, &entry, 0) != 0)
+    if (fstatat(directory_fd, name, &entry, 0) != 0)
         return errno == ENOENT || visitor->visit(visitor->self, &item, err);
     item.is_folder = S_ISDIR(entry.st_mode);
     item.bytes = (uint64_t)entry.st_size;
@@ -68,7 +70,7 @@ bool store_file_walk(const char *directory, const struct folder_visitor *visitor
     if (entries == NULL)
         return store_file_directory_error(directory, errno, err);
     while (is_done && (errno = 0, entry = readdir(entries)) != NULL)
-        is_done = visit_entry(entries, entry->d_name, visitor, err);
+        is_done = store_file_visit(dirfd(entries), entry->d_name, visitor, err);
     if (is_done && errno != 0) /* a partial listing could omit the newest snapshot */
         is_done = usher_error_errno(err, errno, "cannot read %s", directory);
     closedir(entries);

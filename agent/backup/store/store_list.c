@@ -140,6 +140,7 @@ bool store_list(struct store *store, const struct store_limits *limits, struct s
     } else if (store_is_absent(store, &store->location)) {
         store->result.reason = REASON_STORE_NOT_FOUND;
     }
+    store->result.is_partial = entries == NULL && all.count > 0;
     for (size_t i = 0; i < all.count; i++)
         free(all.rows[i].location);
     free(all.rows);

@@ -23,7 +23,15 @@ struct folder_visitor {
     const char *prefix; /* only names that start with it are visited; "" = all */
     bool (*visit)(void *self, const struct folder_item *item, struct usher_error *err); /* false aborts, with err */
     void *self;
+    /* These two apply only to the walks that are ordered by name. */
+    const char *after;      /* only greater names are visited; NULL = all */
+    const bool *has_enough; /* once `visit` sets this, the walk may end; NULL = never */
 };
+
+static inline bool folder_visitor_has_enough(const struct folder_visitor *visitor)
+{
+    return visitor->has_enough != NULL && *visitor->has_enough;
+}
 
 /* Receives a file or object as it is stored. */
 struct source_sink {
@@ -90,6 +98,12 @@ bool store_file_directory_error(const char *directory, int number, struct usher_
 USHER_MUST_CHECK bool store_file_begin(struct store *store, uint64_t bytes, struct usher_error *err);
 USHER_MUST_CHECK bool store_file_walk(const char *directory, const struct folder_visitor *visitor,
                                       struct usher_error *err);
+/* Like store_file_walk(), but in the order of the names, and in bounded memory (store_file_sorted.c). */
+USHER_MUST_CHECK bool store_file_walk_sorted(const char *directory, const struct folder_visitor *visitor,
+                                             struct usher_error *err);
+/* Visits the entry `name` of an open directory, if the visitor wants it and it is a file or a folder. */
+USHER_MUST_CHECK bool store_file_visit(int directory_fd, const char *name, const struct folder_visitor *visitor,
+                                       struct usher_error *err);
 USHER_MUST_CHECK bool store_file_stat(const char *path, struct folder_item *out, struct usher_error *err);
 /* Waits until `fd` is readable, for at most the silence limit. */
 USHER_MUST_CHECK bool store_file_wait(int fd, const char *label, const struct store_limits *limits,

@@ -428,7 +428,8 @@ static struct restore_decision check_members(const struct restore_facts *facts, 
         return step(STEP_REFUSE, REASON_RESTORE_UNREACHABLE, name);
     if ((name = find(facts, restore_member_is_unread)) != NULL || may_overlook_a_volume(facts))
         return step(STEP_REFUSE, REASON_RESCUE_UNREAD, name);
-    if (facts->mode != RESTORE_BY_JOINING && !accepts_older_source(facts) && find_newer(facts, chosen) != NULL)
+    if (facts->mode != RESTORE_BY_JOINING && !accepts_older_source(facts) &&
+        (find_newer(facts, chosen) != NULL || facts->has_partial_listing))
         return refuse(REASON_RESTORE_OLDER);
     if ((name = find(facts, has_old_agent)) != NULL)
         return step(STEP_REFUSE, REASON_RESTORE_OLD_AGENT, name);

@@ -54,11 +54,12 @@ struct history_target {
 /* The commands that read a cluster's history: undelete, changes, restore and snapshot --write. */
 struct history_settings {
     struct history_target to;
-    uint64_t from_revision;    /* changes: the first revision to list; 0 = not set */
-    char from[PATH_BYTES];     /* undelete, changes: a snapshot or a backup location; "" = not set */
-    char write_to[PATH_BYTES]; /* snapshot --write; "" = not set */
-    bool overwrites;           /* undelete --overwrite */
-    bool lists_keys;           /* changes --keys */
+    struct history_target start; /* changes: --from-revision or --from-time */
+    char from[PATH_BYTES];       /* undelete, changes: a snapshot or a backup location; "" = not set */
+    char write_to[PATH_BYTES];   /* snapshot --write; "" = not set */
+    bool overwrites;             /* undelete --overwrite */
+    bool lists_keys;             /* changes --keys */
+    bool lists_deletes;          /* changes --deletes */
 };
 
 /* How snapshots and segments are written to a backup location, and read from it. */

@@ -67,6 +67,7 @@ bool s3_write_may_restart(struct s3 *s3); /* see store_write_may_restart() */
 void s3_write_end(struct s3 *s3);
 
 /* --- reading (s3_read.c) ------------------------------------------------------------------------------------------ */
+/* Visits the objects in the order of their names. */
 USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_location *folder, const struct store_limits *limits,
                               const struct folder_visitor *visitor, struct usher_error *err);
 USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,

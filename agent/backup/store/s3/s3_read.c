@@ -122,7 +122,7 @@ bool s3_read(struct s3 *s3, const struct store_location *from, const struct stor
 /* A folder is listed page by page. Keys ascend, so an incomplete listing would lack the newest snapshots. */
 enum {
     PAGE_BYTES = 4 * 1024 * 1024, /* 1,000 of the longest keys */
-    PAGES_MAX = 10 * 1000,
+    PAGES_MAX = 100 * 1000,       /* 30 years of segments at 10 s */
     TOKEN_BYTES = 4096,
     QUERY_BYTES = 16 * 1024,
     ELEMENT_BYTES = 16 * 1024,
@@ -134,6 +134,7 @@ struct listing {
     const struct store_limits *limits;
     const struct folder_visitor *visitor;
     char prefix[STORE_PATH_BYTES + 1]; /* the folder's path with a trailing slash; "" = the bucket */
+    char start[STORE_PATH_BYTES];      /* the key after which it begins; "" = none */
     char token[TOKEN_BYTES];           /* of the next page (ListObjectsV2) */
     char marker[STORE_PATH_BYTES];     /* the same, for a server that knows only ListObjects (version 1) */
     char last[STORE_PATH_BYTES];       /* the greatest key or common prefix so far */
@@ -149,7 +150,7 @@ static bool visit(struct listing *listing, const char *element, bool is_folder, 
         return usher_error_set(err, "%s lists an object without its key", listing->s3->access.host);
     if (strcmp(key, listing->last) > 0)
         memcpy(listing->last, key, sizeof key);
-    if (strncmp(key, listing->prefix, strlen(listing->prefix)) != 0 ||
+    if (strcmp(key, listing->start) <= 0 || strncmp(key, listing->prefix, strlen(listing->prefix)) != 0 ||
         strncmp(name, listing->visitor->prefix, strlen(listing->visitor->prefix)) != 0)
         return true;
     if (is_folder)
@@ -188,7 +189,8 @@ static bool find_next_page(struct listing *listing, const char *page, struct ush
     bool has_flag = s3_element(page, "IsTruncated", truncated, sizeof truncated);
 
     (void)s3_element(page, "NextContinuationToken", token, sizeof token);
-    listing->is_complete = has_flag && strcasestr(truncated, "false") != NULL;
+    listing->is_complete =
+        (has_flag && strcasestr(truncated, "false") != NULL) || folder_visitor_has_enough(listing->visitor);
     if (listing->is_complete)
         return true;
     if (!has_flag && token[0] == '\0')
@@ -217,6 +219,10 @@ static void write_query(const struct listing *listing, struct bounded_text *quer
     (void)bounded_text_add_c(query, "&prefix=");
     s3_encode(listing->prefix, "", query);
     s3_encode(listing->visitor->prefix, "", query);
+    if (listing->start[0] != '\0' && listing->token[0] == '\0' && !uses_marker) {
+        (void)bounded_text_add_c(query, "&start-after=");
+        s3_encode(listing->start, "", query);
+    }
 }
 
 static bool list_page(struct listing *listing, struct usher_error *err)
@@ -245,8 +251,11 @@ bool s3_walk(struct s3 *s3, const struct store_location *folder, const struct st
     struct listing listing = {.s3 = s3, .folder = folder, .limits = limits, .visitor = visitor};
 
     snprintf(listing.prefix, sizeof listing.prefix, "%s%s", folder->path, folder->path[0] != '\0' ? "/" : "");
+    if (visitor->after != NULL)
+        text_append(listing.start, sizeof listing.start, "", "%s%s", listing.prefix, visitor->after);
+    memcpy(listing.last, listing.start, sizeof listing.last); /* version 1 ignores start-after, but takes a marker */
     for (unsigned page = 0; page < PAGES_MAX && !listing.is_complete; page++)
         if (!list_page(&listing, err))
             return false;
-    return listing.is_complete || incomplete(&listing, "it has more than 10,000 pages", err);
+    return listing.is_complete || incomplete(&listing, "it has more than 100,000 pages", err);
 }

@@ -8,8 +8,10 @@
 #include "usher/util/utc_time.h"
 #include "usher/volume/change.h"
 
-/* The names of this many segments take 20 MB. At one segment in 10 s, they cover 60 days. */
+/* The names of this many segments take 20 MB. At one segment in 10 s, they cover 60 days without a snapshot. */
 enum { TIMELINE_SEGMENTS_MAX = 512 * 1024 };
+/* A change is recent if it is within either of these before the target. */
+enum { TIMELINE_RECENT_S = 60 * 60, TIMELINE_RECENT_REVISIONS = 500 };
 
 struct timeline_request {
     struct store *store;
@@ -48,15 +50,27 @@ USHER_MUST_CHECK bool timeline_rewind(const char *path, const char *label, uint6
                                       const struct store_limits *limits, struct timeline_result *out,
                                       struct usher_error *err);
 
-/* Delivers the changes from the revision `first` (0 = the oldest that the backup has without a gap) to the target, each
- * once. Sets *out_first to the first revision that it covered. Temporary files are created in `directory`. */
-USHER_MUST_CHECK bool timeline_replay(const struct timeline_request *request, uint64_t first, const char *directory,
-                                      const struct change_sink *sink, uint64_t *out_first, struct usher_error *err);
+struct timeline_start {
+    uint64_t revision;
+    bool is_later; /* than the time that was asked for, because the cluster's backup begins after that */
+};
 
-/* Lists the snapshots and segments in the store's folder. Without segments, or for a single snapshot, the result is
- * empty. Release it with timeline_free(), even after a failure. */
-USHER_MUST_CHECK bool timeline_list(struct store *store, const struct store_limits *limits, struct timeline *out,
-                                    struct usher_error *err);
+/* Delivers the changes from `from` to the target, each once. A time may also deliver some earlier changes. A zeroed
+ * `from` means the recent changes after the last gap. Sets *out_start to where it began. Temporary
+ * files are created in `directory`. */
+USHER_MUST_CHECK bool timeline_replay(const struct timeline_request *request, struct history_target from,
+                                      const char *directory, const struct change_sink *sink,
+                                      struct timeline_start *out_start, struct usher_error *err);
+
+enum timeline_scope {
+    TIMELINE_TAILS,  /* each cluster's segments from its latest snapshot on, whatever the location's age */
+    TIMELINE_RANGES, /* all, which takes a request for every 1,000; consecutive segments are joined into one entry */
+};
+
+/* Lists the snapshots and segments in the store's folder. Without segments, for a single snapshot, and after a failure,
+ * the result is empty. Release it with timeline_free(). */
+USHER_MUST_CHECK bool timeline_list(struct store *store, const struct store_limits *limits, enum timeline_scope scope,
+                                    struct timeline *out, struct usher_error *err);
 void timeline_free(struct timeline *timeline);
 
 /* Formats Unix time as "2026-12-31T23:59:59Z", with milliseconds unless they are 0. Returns `out`. */

@@ -16,8 +16,8 @@ enum usher_exit snapshot_write(struct admin_command *admin, struct usher_error *
 
 /* timeline_list(), unless store_list() has shown that the location is a single file. *out starts zeroed. */
 USHER_MUST_CHECK bool snapshot_list_segments(struct store *store, const struct store_limits *limits,
-                                             const struct store_entry *entries, size_t count, struct timeline *out,
-                                             struct usher_error *err);
+                                             const struct store_entry *entries, size_t count, enum timeline_scope scope,
+                                             struct timeline *out, struct usher_error *err);
 
 /* The highest revision of a cluster with segments in the store's folder; 0 if it has none, UINT64_MAX if unknown. */
 uint64_t snapshot_newest_change(struct store *store, const struct store_limits *limits, struct cluster_id cluster);

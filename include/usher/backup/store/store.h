@@ -47,6 +47,9 @@ USHER_MUST_CHECK bool store_open_argument(const char *argument, const struct set
 void store_close(struct store *store); /* erases the secrets from memory; accepts NULL */
 const struct store_location *store_location(const struct store *store);
 
+/* The free space that a directory needs for its next snapshot, if the last one has `bytes`. It allows for growth. */
+uint64_t store_space_for_snapshot(uint64_t bytes);
+
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 /* How snapshots will be stored: by the settings in a folder, and by its name for a single snapshot. Fails with a usage
  * error if that name contradicts --snapshot-recipients. */
@@ -94,6 +97,7 @@ const char *store_fetched(const struct store *store); /* the location that the l
 
 struct store_result {
     enum reason reason; /* one of reason_store.h; on success REASON_STORE_VERIFIED or REASON_STORE_UNVERIFIED */
+    bool is_partial;    /* store_list() failed after it had seen some files */
     /* On success only: */
     uint64_t bytes; /* of the standard snapshot */
     unsigned char sum[STORE_SUM_BYTES];
