@@ -185,7 +185,7 @@ static bool has_cluster_to_join(const struct restore_facts *facts)
 }
 
 /* Without a quorum, a second request would discard the writes since the first. A second --join would stop this site
- * for a restore that nobody is going to make. */
+ * although no other site has requested a restore. */
 static bool may_have_restored_cluster(const struct restore_facts *facts)
 {
     enum restore_phase phase = set_record_restore_phase(facts->local->record);
