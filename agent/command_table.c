@@ -430,6 +430,17 @@ const struct command command_table[] = {
      .examples = "etcd-usher find-snapshot s3://backups/prod cdf818194e3a8c32",
      .settings = SETTINGS_FOR_FETCH,
      .flags = "scheduled timeout"},
+    {.name = "check-location",
+     .run = command_check_location,
+     .group = jobs,
+     .summary = "print what a backup location has of a running cluster, as JSON",
+     .description = "List LOCATION, and print the newest revision of the cluster that its files reach, and any other "
+                    "cluster that writes to it. The sidecar runs this with --scheduled, which also records the copies "
+                    "of that cluster in LOCATION.",
+     .usage = "[FLAGS] LOCATION CLUSTER_ID",
+     .examples = "etcd-usher check-location s3://backups/prod cdf818194e3a8c32",
+     .settings = SETTINGS_FOR_VOLUME_JOB,
+     .flags = "scheduled timeout"},
     {.name = "apply-users",
      .run = command_admin,
      .admin = &admin_apply_users_ops,

@@ -1,83 +1,22 @@
-/* The jobs with which `init` and the sidecar read a backup location. They do not handle SIGTERM, so that it ends them
- * even on a volume that hangs. */
+/* The jobs with which `init` and the sidecar read a backup location. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "location_job.h"
 #include "usher/backup/continuous/timeline.h"
 #include "usher/backup/entry_points.h"
 #include "usher/io/job_api.h"
 #include "usher/member/restore/rules/restore_sources.h"
+#include "usher/record/origin_json.h"
 #include "usher/record/record_json.h"
-#include "usher/util/footprint.h"
 #include "usher/util/json_fields.h"
+#include "usher/util/text_file.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/password.h"
-
-/* A missing snapshot or permission may appear later. */
-enum { RETRY_S = 15 };
-
-/* `operand` is the command's second argument. */
-typedef bool location_reader(const struct settings *settings, struct store *store, const char *operand,
-                             struct usher_error *err);
-
-static struct store_limits limits_of(const struct settings *settings)
-{
-    return (struct store_limits){.deadline = settings->timeout_ms > 0 ? deadline_in_ms(settings->timeout_ms)
-                                                                      : deadline_never()};
-}
-
-static bool attempt(const struct settings *settings, location_reader *reader, struct usher_error *err)
-{
-    struct store *store = NULL;
-    bool is_done = store_open(settings->operands[0], settings, environ, &store, err) &&
-                   reader(settings, store, settings->operands[1], err);
-
-    store_close(store);
-    return is_done;
-}
-
-/* The result so far is {"failure": MESSAGE} during the pause, and {} during an attempt. */
-static bool pause_after_failure(const struct usher_error *err)
-{
-    if (!json_print_line(stdout, json_pack("{so}", "failure", foreign_text(err->text))) || fflush(stdout) != 0)
-        return false;
-    (void)sleep(RETRY_S);
-    return json_print_line(stdout, json_object()) && fflush(stdout) == 0;
-}
-
-/* With --scheduled, this process retries by itself, because it cannot read a key or credentials from a pipe twice. */
-static bool attempt_until_done(const struct settings *settings, location_reader *reader, struct usher_error *err)
-{
-    while (!attempt(settings, reader, err))
-        if (!settings->is_scheduled || usher_error_is_out_of_memory(err) || !pause_after_failure(err))
-            return false;
-    return true;
-}
-
-static enum usher_exit read_location(const struct command *command, int argc, char *argv[], location_reader *reader)
-{
-    enum usher_exit result = USHER_EXIT_FAILED;
-    struct settings *settings = command_read_settings(command, argc, argv, &result);
-    struct usher_error err = {0};
-    bool is_done;
-
-    if (settings == NULL)
-        return result;
-    if (settings->operand_count != 2) {
-        free(settings);
-        return help_usage_error(command);
-    }
-    command_harden();
-    footprint_shrink_thread_stacks();
-    is_done = attempt_until_done(settings, reader, &err);
-    free(settings);
-    if (is_done)
-        return USHER_EXIT_DONE;
-    return command_report(argv[0], err.exit == USHER_EXIT_USAGE ? USHER_EXIT_USAGE : USHER_EXIT_FAILED, &err);
-}
 
 /* --- `etcd-usher fetch-snapshot LOCATION FILE` --- */
 static void print_outcome(const struct timeline_result *result, const char *reset_users)
@@ -93,15 +32,18 @@ static void print_outcome(const struct timeline_result *result, const char *rese
                 "--restore-from names one snapshot, so the later changes in the segments beside it are not restored. "
                 "To get them, restore %s again with --to-revision=%" PRIu64 "\n",
                 result->base, result->continues_to);
+    if (result->later_copy[0] != '\0')
+        fprintf(stderr, JOB_WARNING_PREFIX "%s\n", result->later_copy);
     if (result->is_folded)
         fprintf(stderr, JOB_INFO_PREFIX "restoring revision %" PRIu64 ", the newest change: %s and %zu segments\n",
                 result->revision, result->base, result->segment_count);
 }
 
 /* The file gets its name last, so that the agent never reads one whose password is half reset. */
-static bool fetch(const struct settings *settings, struct store *store, const char *path, struct usher_error *err)
+static bool fetch(const struct settings *settings, struct store *store, struct usher_error *err)
 {
-    const struct store_limits limits = limits_of(settings);
+    const char *path = settings->operands[1];
+    const struct store_limits limits = location_job_limits(settings);
     const struct timeline_request request = {.store = store, .limits = &limits, .has_no_target_flags = true};
     char unfinished[PATH_MAX], users[PASSWORD_USERS_BYTES] = "";
     struct timeline_result result = {0};
@@ -113,6 +55,7 @@ static bool fetch(const struct settings *settings, struct store *store, const ch
     (void)unlink(unfinished); /* of an attempt that was killed */
     if (timeline_fetch(&request, unfinished, &result, err) &&
         (!settings->resets_root_password || password_reset_in_snapshot(&settings->tls, unfinished, users, err)) &&
+        (!settings->is_scheduled || save_origin(path, &result, err)) &&
         (rename(unfinished, path) == 0 || usher_error_errno(err, errno, "cannot rename %s", unfinished))) {
         print_outcome(&result, users);
         return true;
@@ -123,7 +66,7 @@ static bool fetch(const struct settings *settings, struct store *store, const ch
 
 enum usher_exit command_fetch_snapshot(const struct command *command, int argc, char *argv[])
 {
-    return read_location(command, argc, argv, fetch);
+    return location_job_run(command, argc, argv, &(struct location_job){2, fetch, .retries = true});
 }
 
 /* --- `etcd-usher find-snapshot LOCATION CLUSTER_IDS` --- */
@@ -168,15 +111,15 @@ static struct taken_snapshot newest_of(const struct set_record *lineage, const s
     return newest;
 }
 
-static bool find(const struct settings *settings, struct store *store, const char *cluster_ids, struct usher_error *err)
+static bool find(const struct settings *settings, struct store *store, struct usher_error *err)
 {
-    const struct store_limits limits = limits_of(settings);
+    const struct store_limits limits = location_job_limits(settings);
     struct set_record lineage = {.state = RECORD_CLUSTER};
     struct store_entry *entries = NULL;
     struct taken_snapshot newest;
     size_t count = 0;
 
-    if (!parse_lineage(cluster_ids, &lineage)) {
+    if (!parse_lineage(settings->operands[1], &lineage)) {
         usher_error_set(err, "CLUSTER_IDS: expected at most %d hexadecimal IDs, separated by commas",
                         FORGOTTEN_MAX + 1);
         return usher_error_exit(err, USHER_EXIT_USAGE);
@@ -191,5 +134,5 @@ static bool find(const struct settings *settings, struct store *store, const cha
 
 enum usher_exit command_find_snapshot(const struct command *command, int argc, char *argv[])
 {
-    return read_location(command, argc, argv, find);
+    return location_job_run(command, argc, argv, &(struct location_job){2, find, .retries = true});
 }

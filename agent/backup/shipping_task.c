@@ -11,6 +11,7 @@
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"
 #include "usher/record/shipping_json.h"
+#include "usher/util/json_fields.h"
 
 enum {
     ASK_MS = 500,
@@ -67,6 +68,7 @@ static bool shares_backup(const struct shipping_memory *memory, const struct ite
     return reported->responded && !member_id_equals(id, iteration->id) &&
            cluster_id_equals(reported->cluster, iteration->cluster) &&
            reported->changes.location == memory->status.report.location &&
+           location_server_may_equal(reported->changes.progress.server, memory->facts.progress.server) &&
            (usher->record_store.read == NULL ||
             (usher->record.state == RECORD_CLUSTER && set_record_has_id(&usher->record, id)));
 }
@@ -322,6 +324,7 @@ static bool wants_snapshot(const struct shipping_memory *memory, const struct it
 static void load(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct settings *settings = iteration->usher->settings;
+    uint64_t server = location_server_id(settings->snapshot_to, settings->s3.endpoint);
 
     memory->is_loaded = true;
     memory->facts.every_ms = memory->status.every_ms = settings->snapshot_changes_ms;
@@ -329,8 +332,10 @@ static void load(struct shipping_memory *memory, const struct iteration *iterati
     memory->status.report.location = shipping_location_id(settings->snapshot_to);
     memory->snapshots_taken = iteration->usher->counters.snapshots_taken;
     memory->occupied_at_ms = now_ms;
-    if (shipping_file_read(settings->data_dir, iteration->cluster, memory->status.report.location, &memory->saved))
+    if (shipping_file_read(settings->data_dir, iteration->cluster, memory->status.report.location, &memory->saved) &&
+        location_server_may_equal(memory->saved.server, server))
         memory->facts.progress = memory->saved;
+    memory->facts.progress.server = server;
 }
 
 /* An open watch delays etcd's shutdown, so a leave request ends it at once. */
@@ -351,17 +356,28 @@ static void observe(struct shipping_memory *memory, const struct iteration *iter
     facts->is_pausing = now_ms < memory->retry_at_ms;
 }
 
-static void describe(struct shipping_memory *memory, int64_t now_ms)
+/* The decisions keep the progress, since the next snapshot makes it true again. */
+static struct shipping_facts facts_to_report(const struct shipping_memory *memory, const struct iteration *iteration)
 {
-    const struct shipping_facts *facts = &memory->facts;
+    const struct location_status *location = &iteration_last_status(iteration)->location;
+    struct shipping_facts facts = memory->facts;
+
+    if (location->state == LOCATION_INCOMPLETE && location->revision < facts.progress.restorable)
+        facts.progress.restorable = location->revision;
+    return facts;
+}
+
+static void describe(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct shipping_facts *facts = &memory->facts, shown = facts_to_report(memory, iteration);
     struct shipping_status *status = &memory->status;
 
-    status->report.progress = facts->progress;
+    status->report.progress = shown.progress;
     status->report.can_ship = shipping_can_ship(facts) && facts->progress.restorable > 0;
     status->report.is_shipping = shipping_is_shipping(facts) && !memory->is_stopping;
     status->report.has_queue = shipping_has_queue(facts);
     status->shipper = status->report.is_shipping ? facts->ours : shipping_other_shipper(&memory->others);
-    status->lag_ms = shipping_lag_update(&memory->lag, facts, now_ms);
+    status->lag_ms = shipping_lag_update(&memory->lag, &shown, now_ms);
     status->is_late = shipping_is_late(status->lag_ms, facts->every_ms);
     if (status->lag_ms == 0 && member_id_is_known(status->shipper) && now_ms >= memory->retry_at_ms + RETRY_MS)
         message_clear(&memory->failure);
@@ -401,7 +417,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     report_gap(memory, iteration);
     iteration_request_snapshot(iteration, wants_snapshot(memory, iteration, now_ms));
     save(memory, iteration);
-    describe(memory, now_ms);
+    describe(memory, iteration, now_ms);
 }
 
 static void report(const void *own, struct report *out)

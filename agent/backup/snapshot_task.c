@@ -5,10 +5,12 @@
 
 #include "backup/rules/schedule_decision.h"
 #include "usher/backup/entry_points.h"
+#include "usher/backup/rules/lineage.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"
+#include "usher/record/origin_json.h"
 #include "usher/record/record_json.h"
 #include "usher/util/json_fields.h"
 
@@ -26,15 +28,52 @@ struct snapshot_memory {
     struct member_id stores_elsewhere[MEMBERS_MAX]; /* members whose sidecars have another destination; 0 = unused */
     bool is_due, is_late;
     bool is_requested;                     /* due outside the schedule, for the continuous backup */
+    bool is_lost;                          /* likewise, because the location lacks what was saved */
     bool etcd_stops, etcd_is_unresponsive; /* why we cancelled the snapshot */
     int64_t due_since_ms, again_at_ms, write_again_at_ms;
     unsigned failures; /* since the snapshot became due */
     int64_t failed_at_ms;
     int64_t blocked_since_ms; /* since when a due snapshot cannot even be attempted; 0 = it can */
     struct message failure;   /* of our last attempt; empty = it succeeded, or there was none */
+    struct cluster_origin origin;
+    bool has_read_origin;
 };
 
+/* --- the cluster's origin, which the jobs read from the volume --- */
+static void learn_origin(struct snapshot_memory *memory, const struct iteration *iteration,
+                         struct cluster_origin origin)
+{
+    struct usher_error err = {0};
+
+    if (cluster_origin_merge(&memory->origin, &origin) &&
+        !origin_file_write(iteration->usher->settings->data_dir, iteration->cluster, &memory->origin, &err))
+        log_failure(LOG_LEVEL_WARN, &err, "cannot save which cluster this one was restored from");
+}
+
+/* Without --restore-from, a snapshot that was fetched earlier is not what the cluster started with. */
+static void find_origin(struct snapshot_memory *memory, const struct iteration *iteration)
+{
+    const struct settings *settings = iteration->usher->settings;
+
+    if (!iteration->own.has_quorum || !cluster_id_is_known(iteration->cluster))
+        return;
+    if (!memory->has_read_origin) {
+        const struct cluster_origin saved = origin_file_read(settings->data_dir, iteration->cluster);
+
+        memory->has_read_origin = true;
+        (void)cluster_origin_merge(&memory->origin, &saved);
+        if (settings->join.restores)
+            learn_origin(memory, iteration, origin_file_read(settings->data_dir, (struct cluster_id){0}));
+    }
+    learn_origin(memory, iteration, lineage_recorded_origin(&iteration->usher->record, iteration->cluster));
+}
+
 /* --- the last known snapshot --- */
+static uint64_t our_server(const struct iteration *iteration)
+{
+    return location_server_id(iteration->usher->settings->snapshot_to, iteration->usher->settings->s3.endpoint);
+}
+
 static bool is_at_our_destination(const struct iteration *iteration, const struct taken_snapshot *snapshot)
 {
     return schedule_is_stored_in(snapshot, iteration->usher->settings->snapshot_to);
@@ -73,6 +112,8 @@ static void ask_others(struct snapshot_memory *memory, const struct iteration *i
     for (size_t i = 0; i < usher->view.list.count; i++) {
         struct member_id id = usher->view.list.members[i].id;
 
+        if (cluster_id_equals(reported[i].cluster, iteration->cluster))
+            learn_origin(memory, iteration, reported[i].origin);
         if (!schedule_is_of_our_set(&usher->record, iteration->id, id))
             continue;
         if (reported[i].last_snapshot.at_s > 0 && !is_at_our_destination(iteration, &reported[i].last_snapshot)) {
@@ -127,6 +168,7 @@ static void note_success(struct snapshot_memory *memory, const struct iteration 
 {
     memory->last = *taken;
     memory->last.cluster = iteration->cluster;
+    memory->last.server = our_server(iteration);
     memory->is_requested = false;
     iteration->usher->counters.snapshots_taken++;
     message_clear(&memory->failure);
@@ -231,7 +273,7 @@ static struct schedule_decision decide(const struct snapshot_memory *memory, con
                                    .every_ms = usher->settings->snapshot_every_ms,
                                    .due_for_ms = now_ms - memory->due_since_ms,
                                    .is_first = memory->last.at_s == 0,
-                                   .is_requested = memory->is_requested,
+                                   .is_requested = memory->is_requested || memory->is_lost,
                                    .another_in_progress = memory->another_in_progress,
                                    .failures = memory->failures,
                                    .since_failure_ms = now_ms - memory->failed_at_ms};
@@ -296,6 +338,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     int64_t now_ms = iteration_now_ms(iteration);
     struct schedule_decision decision;
 
+    find_origin(memory, iteration);
     if (usher->settings->snapshot_every_ms == 0)
         return;
     memory->is_requested = iteration->snapshot_is_requested;
@@ -334,6 +377,7 @@ static void report(const void *own, struct report *out)
     out->status.last_snapshot = memory->last;
     out->status.is_taking_snapshot = memory->is_taking;
     out->status.snapshot_is_late = memory->is_late;
+    out->status.origin = memory->origin;
     out->snapshot_failure = &memory->failure;
 }
 

@@ -99,6 +99,8 @@ static bool read_copy(struct undelete *run, const char *from, const char *path, 
         return false;
     if (run->source.skipped[0] != '\0')
         admin_print(admin, "warning: a segment is unusable, so other files take its place: %s", run->source.skipped);
+    if (run->source.later_copy[0] != '\0')
+        admin_print(admin, "warning: %s", run->source.later_copy);
     if (run->source.ends_before_target[0] != '\0')
         admin_print(admin, "warning: %s", run->source.ends_before_target);
     fold.revision = run->source.revision;

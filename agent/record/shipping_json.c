@@ -10,10 +10,11 @@ enum { FILE_BYTES = 1024 };
 
 json_t *shipping_progress_new(const struct shipping_progress *progress)
 {
-    return json_pack("{sI sI sI sI sb sb}", "restorable_revision", (json_int_t)progress->restorable, "uploaded_after",
-                     (json_int_t)progress->from, "uploaded_revision", (json_int_t)progress->shipped, "auth_revision",
-                     (json_int_t)progress->auth.revision, "has_auth", progress->auth.is_enabled, "has_diverged",
-                     progress->has_diverged);
+    return json_pack("{sI sI sI sI sb sb so*}", "restorable_revision", (json_int_t)progress->restorable,
+                     "uploaded_after", (json_int_t)progress->from, "uploaded_revision", (json_int_t)progress->shipped,
+                     "auth_revision", (json_int_t)progress->auth.revision, "has_auth", progress->auth.is_enabled,
+                     "has_diverged", progress->has_diverged, "server_id",
+                     progress->server != 0 ? json_hex_id(progress->server) : NULL);
 }
 
 bool shipping_progress_read(const json_t *object, struct shipping_progress *out)
@@ -24,7 +25,8 @@ bool shipping_progress_read(const json_t *object, struct shipping_progress *out)
     if (!json_is_object(object) || !json_read_count(object, "restorable_revision", &progress.restorable) ||
         !json_read_count(object, "uploaded_after", &progress.from) ||
         !json_read_count(object, "uploaded_revision", &progress.shipped) ||
-        !json_read_count(object, "auth_revision", &progress.auth.revision) || progress.from > progress.shipped ||
+        !json_read_count(object, "auth_revision", &progress.auth.revision) ||
+        !json_read_id(object, "server_id", &progress.server) || progress.from > progress.shipped ||
         (progress.from == 0 && progress.shipped > 0))
         return false;
     *out = progress;

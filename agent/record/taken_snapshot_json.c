@@ -20,7 +20,8 @@ bool taken_snapshot_read(const json_t *object, struct taken_snapshot *out)
     if (!read_time(object, &read.at_s) || !json_read_text(object, "place", read.location, sizeof read.location) ||
         read.location[0] == '\0' || !json_read_text(object, "sha256", read.sha256, sizeof read.sha256) ||
         !json_read_count(object, "revision", &read.revision) || !json_read_count(object, "bytes", &read.bytes) ||
-        !json_read_id(object, "member", &read.member.value) || !json_read_id(object, "cluster-id", &read.cluster.value))
+        !json_read_id(object, "member", &read.member.value) ||
+        !json_read_id(object, "cluster-id", &read.cluster.value) || !json_read_id(object, "server-id", &read.server))
         return false;
     *out = read;
     return true;
@@ -42,7 +43,7 @@ json_t *taken_snapshot_new(const struct taken_snapshot *snapshot)
         json_pack("{ss ss sI sI ss}", "place", snapshot->location, "time", text, "revision",
                   (json_int_t)snapshot->revision, "bytes", (json_int_t)snapshot->bytes, "sha256", snapshot->sha256);
     if (object != NULL && put_id(object, "member", snapshot->member.value) &&
-        put_id(object, "cluster-id", snapshot->cluster.value))
+        put_id(object, "cluster-id", snapshot->cluster.value) && put_id(object, "server-id", snapshot->server))
         return object;
     json_decref(object);
     return NULL;

@@ -161,10 +161,11 @@ void restore_report_plan(const struct restore_run *run)
     }
     report_lost_members(run);
     if (run->reset_users[0] != '\0')
-        admin_print(run->admin,
-                    "In the restored data, the password of %s will be the agent's current one (--reset-root-password). "
-                    "Other users keep the passwords of the snapshot.",
-                    run->reset_users);
+        admin_print(
+            run->admin,
+            "In the restored data, the password of %s will be the agent's current one (--reset-root-password). "
+            "Application users (auth.users) get their current passwords too. Any other user keeps the snapshot's.",
+            run->reset_users);
     else if (settings->resets_root_password)
         admin_print(run->admin, "--reset-root-password changes nothing: this snapshot has no other password for root.");
     admin_print(run->admin, "The old data stays on each volume, in usher-archive-*-replaced-*.");

@@ -171,7 +171,7 @@ static bool list_location(struct restore_run *run, struct store *store, const ch
         if (cluster_id_equals(entries[i].name.cluster, ours) &&
             (newest == NULL || entries[i].name.revision >= newest->name.revision))
             newest = &entries[i];
-        if (highest == NULL || entries[i].name.revision >= highest->name.revision)
+        if (!entries[i].is_copy && (highest == NULL || entries[i].name.revision >= highest->name.revision))
             highest = &entries[i];
     }
     add_backup(run, newest);

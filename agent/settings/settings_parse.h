@@ -40,6 +40,7 @@ enum {
     FOR_FETCH = 1 << 21,
     FOR_APPLY_USERS = 1 << 22,
     FOR_ENABLE_AUTH = 1 << 23,
+    FOR_VOLUME_JOB = 1 << 24, /* jobs that use the data directory and a backup location, but not etcd */
     FOR_HISTORY = FOR_UNDELETE | FOR_CHANGES,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
     FOR_ETCD = FOR_AGENT | FOR_ADMIN | FOR_READER, /* commands that connect to etcd */
@@ -47,13 +48,13 @@ enum {
     FOR_SET = FOR_AGENT | FOR_REMOVE_MEMBER | FOR_MIGRATE | FOR_RESCUE | FOR_REPLACE,
     FOR_PLAN = FOR_AGENT | FOR_CLIENT,
     /* Commands that use the data directory. */
-    FOR_VOLUME = FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES | FOR_HISTORY | FOR_SHIP | FOR_ENABLE_AUTH,
-    FOR_STORE =
-        FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY | FOR_SHIP | FOR_FETCH, /* commands that write or read snapshots in S3 */
+    FOR_VOLUME = FOR_AGENT | FOR_SNAPSHOT | FOR_ARCHIVES | FOR_HISTORY | FOR_SHIP | FOR_ENABLE_AUTH | FOR_VOLUME_JOB,
+    /* Commands that write or read snapshots in S3. */
+    FOR_STORE = FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY | FOR_SHIP | FOR_FETCH | FOR_VOLUME_JOB,
     /* Commands that can print their result as JSON. */
     FOR_REPORT = FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_DEFRAG | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE |
                  FOR_RESCUE | FOR_MIGRATE | FOR_REPLACE | FOR_HISTORY,
-    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ADMIN | FOR_READER | FOR_SECRETS | FOR_FETCH,
+    FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ADMIN | FOR_READER | FOR_SECRETS | FOR_FETCH | FOR_VOLUME_JOB,
 };
 
 enum value_kind {

@@ -123,6 +123,8 @@ static void fill_schedule(const struct sidecar *sidecar, struct published_status
     else if (out->tasks.snapshot_is_late)
         add_reason_warning(out, REASON_SCHEDULE_LATE);
     (void)add_warning(out, sidecar->report.shipping_warning);
+    (void)add_warning(out, sidecar->report.location_loss_warning);
+    (void)add_warning(out, sidecar->report.location_writer_warning);
 }
 
 /* Abandoning the old cluster empties the slots, so a slot that is missing has not joined the new one yet. */

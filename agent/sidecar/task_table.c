@@ -64,6 +64,8 @@ const struct task_row task_table[] = {
     {&task_users, PHASE_AS_TIME_ALLOWS, TASK_OPTIONAL},
     /* reads the grace period early: the API may be down at termination */
     {&task_grace, PHASE_AS_TIME_ALLOWS, TASK_OUTLIVES_CLUSTER},
+    /* does the backup location have what the status reports? */
+    {&task_location, PHASE_AS_TIME_ALLOWS, TASK_OPTIONAL},
     /* which alarms are active, and what clears them? */
     {&task_alarms, PHASE_AS_TIME_ALLOWS, TASK_OPTIONAL},
     /* is our database nearly full? */

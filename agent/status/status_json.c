@@ -6,6 +6,7 @@
 
 #include "usher/cluster/disk_verdict.h"
 #include "usher/cluster/quorum.h"
+#include "usher/record/origin_json.h"
 #include "usher/record/record_json.h"
 #include "usher/record/shipping_json.h"
 #include "usher/status/probe_verdict.h"
@@ -291,7 +292,21 @@ static json_t *changes_object(const struct published_status *published)
     return value;
 }
 
-static json_t *schedule_object(const struct published_status *published)
+static json_t *location_object(const struct location_status *location, int64_t now_ms)
+{
+    static const char *const states[] = {
+        [LOCATION_UNVERIFIED] = "unverified", [LOCATION_VERIFIED] = "verified", [LOCATION_INCOMPLETE] = "incomplete"};
+    bool is_listed = location->state != LOCATION_UNVERIFIED;
+    json_t *value = json_object();
+
+    put(&value, "state", json_string(states[location->state]));
+    put(&value, "age_seconds", is_listed ? seconds_since(location->checked_at_ms, now_ms) : json_null());
+    put(&value, "revision", count_if(is_listed, location->revision));
+    put(&value, "problem", text_or_null(location->problem));
+    return value;
+}
+
+static json_t *schedule_object(const struct published_status *published, int64_t now_ms)
 {
     const struct published_schedule *schedule = &published->schedule;
 
@@ -305,6 +320,8 @@ static json_t *schedule_object(const struct published_status *published)
     put(&value, "is_late", json_boolean(published->tasks.snapshot_is_late));
     put(&value, "failures", count_of(published->counters.snapshots_failed));
     put(&value, "failure", text_or_null(schedule->failure));
+    put(&value, "location", location_object(&published->tasks.location, now_ms));
+    put(&value, "origin", origin_new(&published->tasks.origin));
     if (published->tasks.changes.every_ms > 0)
         put(&value, "changes", changes_object(published));
     return value;
@@ -444,7 +461,7 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "clients", clients_object(&published->clients));
     put(&root, "learner", learner_object(&published->learner));
     put(&root, "other_learner", other_learner_object(published, now_ms));
-    put(&root, "snapshots", schedule_object(published));
+    put(&root, "snapshots", schedule_object(published, now_ms));
     put(&root, "last_data", last_data_object(&published->tasks.last_data));
     put(&root, "split_brain", json_boolean(published->tasks.other_cluster.has_quorum));
     put(&root, "other_cluster", other_cluster_object(&published->tasks.other_cluster));

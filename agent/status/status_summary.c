@@ -333,6 +333,26 @@ static void print_changes(const struct display *display, const json_t *changes, 
     summary_printf(sink, "backup", tone, "restorable up to revision %lld%s", revision, text);
 }
 
+/* An agent of efef1dad reports nothing about it. */
+static void print_location(const json_t *location, const struct summary_sink *sink)
+{
+    json_int_t revision = value_count(location, "revision");
+    double age_s = value_seconds(location, "age_seconds");
+    const char *problem = json_get_text(location, "problem");
+    char age[32];
+
+    write_age(age_s < INT32_MAX ? (json_int_t)age_s : -1, age);
+    if (json_text_is(location, "state", "verified"))
+        summary_printf(sink, "location", TONE_PLAIN, "verified %s ago, up to revision %lld", age, revision);
+    else if (json_text_is(location, "state", "incomplete") && revision > 0)
+        summary_printf(sink, "location", TONE_BAD, "incomplete: %s ago, its files reached only revision %lld", age,
+                       revision);
+    else if (json_text_is(location, "state", "incomplete"))
+        summary_printf(sink, "location", TONE_BAD, "incomplete: %s ago, it had no snapshot of this cluster", age);
+    else if (json_is_object(location))
+        summary_printf(sink, "location", TONE_PLAIN, "unverified: %s", problem != NULL ? problem : "not listed yet");
+}
+
 static void print_snapshots(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     const json_t *snapshots = json_object_get(status, "snapshots"), *last = json_object_get(snapshots, "last");
@@ -352,6 +372,8 @@ static void print_snapshots(const struct display *display, const json_t *status,
     }
     if (json_is_object(json_object_get(snapshots, "changes")))
         print_changes(display, json_object_get(snapshots, "changes"), sink);
+    if (json_is_object(last))
+        print_location(json_object_get(snapshots, "location"), sink);
     print_snapshot_failures(display, status, sink);
 }
 

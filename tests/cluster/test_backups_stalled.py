@@ -73,7 +73,9 @@ def test_the_process_hangs_and_ignores_sigterm(bed, s3):  # noqa: F811
     s3.stall_after = 0
     wait_until(lambda: s3.stands, "an upload is in progress")
     pid = pod.sidecar.popen.pid
-    os.kill(int(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text()), signal.SIGSTOP)
+    child, = (child for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+              if "\0snapshot\0" in pathlib.Path(f"/proc/{child}/cmdline").read_text())
+    os.kill(int(child), signal.SIGSTOP)
     s3.go_on()
     assert "no progress" in wait_for_failure(pod)
     wait_for_recovery(pod)

@@ -98,7 +98,7 @@ def shipper_pid(pod):
 
 
 def snapshots(s3):
-    return [name for name in list(s3.objects["backups"]) if "/changes-" not in name]
+    return [name for name in list(s3.objects["backups"]) if "/changes-" not in name and "/lineage/" not in name]
 
 
 def write_out(bed, s3, *flags, location=LOCATION):
@@ -430,4 +430,5 @@ def test_a_cluster_that_went_back_does_not_mix_two_histories(bed):
     for number in range(5):
         put(pod, f"another-history-{number}")
     wait_until(lambda: changes(pod)["lag_seconds"] > 3, "the lag grows")
-    assert sorted(folder.rglob("*")) == stored and not children(pod)
+    wait_until(lambda: not children(pod), "no job runs")
+    assert sorted(folder.rglob("*")) == stored

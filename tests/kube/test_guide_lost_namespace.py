@@ -1,10 +1,12 @@
-"""The namespace of a production release is deleted three times, and each time only the bucket is left.
+"""The namespace of a production release is deleted, and only the bucket is left.
 
 Everything that is typed comes from the guide, or from what a command printed. Run with -s to see it, and the times.
 """
 import base64
+import itertools
 import json
 import re
+import threading
 import time
 
 import guides
@@ -111,6 +113,75 @@ def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
     print(release.log("etcd-0").splitlines()[-1])
     walk.run("Without GitOps / If the pods do not become ready")
     check_recovered(release, walk, lost, ["a", "b", "c"])
+
+
+def keys_of(release):
+    return set(etcdctl(release, "get", "--prefix", "", "--keys-only").split())
+
+
+def write_until_it_fails(release, acknowledged):
+    """etcd's image has no shell, so each write is one `kubectl exec`."""
+    for number in itertools.count():
+        key = f"key-{number}"
+        if "OK" not in release.kubectl("exec", f"etcd-{number % 3}", "-c", "etcd", "--", "etcdctl", "put", key, "kept", check=False):
+            return
+        acknowledged.add(key)
+
+
+def test_a_rehearsal_and_a_recovery_with_everything_that_we_recommend(town, namespace, s3_url, tmp_path):  # noqa: F811
+    env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
+    env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
+    words = {"CREDENTIALS": "s3.env", "VALUES": "values.yaml", "LOCATION": LOCATION, "KEY_FILE": "backup.key"}
+    rehearsal = guides.Walk("docs/backup-restore.md", tmp_path, env, {**words, "REHEARSAL": f"{namespace}-copy"})
+    walk = guides.Walk("docs/disaster-recovery.md", tmp_path, env, {**words, "NAMESPACE": namespace})
+    (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
+    recipient = walk.shell("age-keygen -o backup.key 2>/dev/null; age-keygen -y backup.key").stdout.strip()
+    backups = {"to": LOCATION, "changes": "10s", "at": "02:30", "recipients": [recipient], "s3": {"endpoint": s3_url, "secretName": "etcd-backup"}}
+    (tmp_path / "values.yaml").write_text(json.dumps({"snapshots": backups, "auth": {"users": [{"name": "shop", "readWrite": ["/shop/"]}]}}))
+    release = Release(town, namespace)
+    release.kubectl("create", "secret", "generic", "etcd-backup", f"--from-env-file={tmp_path / 's3.env'}")
+    install(release, walk)
+    wait_for_auth(release)
+    revision = json.loads(etcdctl(release, "put", "first", "kept", "-w", "json"))["header"]["revision"]
+    town.wait(lambda: f"restorable up to revision {revision}" in walk.shell("kubectl usher status").stdout, "the write is uploaded", 120, 2)
+
+    rehearse(rehearsal)
+    assert re.search(r'"Count" : 1\b', rehearsal.said)
+    listed = walk.shell(f"kubectl exec etcd-0 -c usher -- etcd-usher snapshot {LOCATION} --list --output=json").stdout
+    assert {entry["cluster"] for entry in json.loads(listed)["snapshots"]} == {f"{cluster_id(release):x}"}
+    end_rehearsal(rehearsal)
+
+    acknowledged = {"first"}
+    writer = threading.Thread(target=write_until_it_fails, args=(release, acknowledged))
+    writer.start()
+    town.wait(lambda: len(acknowledged) > 10, "writes", 60, 0.5)
+    delete_namespace(town, namespace)
+    writer.join()
+    recover_encrypted(walk)
+    release.wait_ready(3)
+    print(f"{len(acknowledged)} writes were acknowledged")
+    assert acknowledged - keys_of(release) == set()
+    town.wait(lambda: "verified" in (status := walk.shell("kubectl usher status").stdout) and "unverified" not in status, "its own backup", 120, 2)
+    assert "two clusters" not in walk.shell("kubectl usher status").stdout
+
+
+def rehearse(walk):
+    assert walk.guide.name == "docs/backup-restore.md"
+    walk.run("Rehearse a restore / Prepare")
+    walk.run("Rehearse a restore / Install")
+    walk.run("Rehearse a restore / Check")
+
+
+def end_rehearsal(walk):
+    assert walk.guide.name == "docs/backup-restore.md"
+    walk.run("Rehearse a restore / Delete")
+
+
+def recover_encrypted(walk):
+    assert walk.guide.name == GUIDE
+    walk.run("Without GitOps / Prepare")
+    walk.run("Without GitOps / If the backups are encrypted")
+    walk.run("Without GitOps / Install")
 
 
 def test_backups_are_added_to_a_running_release(town, namespace, s3_url, tmp_path):  # noqa: F811

@@ -12,7 +12,7 @@ import sys
 ENTRY_POINTS = ["agent/member/join/init_command.c", "agent/sidecar/sidecar_command.c"]
 JOBS_ONLY = ["agent/backup/*", "agent/restore/*", "agent/history/*", "agent/import/*", "agent/users/user_sync.c"]
 # The tasks decide when a job runs, and read its result.
-EXCEPTIONS = ["agent/backup/*_task.c", "agent/backup/rules/*", "agent/backup/continuous/shipper_report.c"]
+EXCEPTIONS = ["agent/backup/*_task.c", "agent/backup/rules/*", "agent/backup/continuous/shipper_report.c", "agent/backup/location_finding.c"]
 
 
 def read_uses(build: str) -> dict[str, dict[str, str]]:

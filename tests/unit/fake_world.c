@@ -295,7 +295,8 @@ static bool start_job(void *self, const struct job *kind, const char *const argu
 {
     struct fake_job *job = &((struct fake_world *)self)->job;
 
-    (void)err;
+    if (job->refused_command != NULL && strcmp(kind->command, job->refused_command) == 0)
+        return usher_error_set(err, "%s is refused", kind->command);
     job->starts++;
     job->is_awaited = true;
     job->limit_ms = limit_ms;

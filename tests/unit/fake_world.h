@@ -10,9 +10,10 @@
 /* One job, whatever its kind. */
 struct fake_job {
     /* -- what a poll returns after a start -- */
-    enum job_state state; /* initially JOB_RUNNING */
-    const char *error;    /* the one-line form of a message, for JOB_FAILED */
-    char result[4096];    /* JSON; "" = none */
+    const char *refused_command; /* a job of this kind does not start; NULL = none */
+    enum job_state state;        /* initially JOB_RUNNING */
+    const char *error;           /* the one-line form of a message, for JOB_FAILED */
+    char result[4096];           /* JSON; "" = none */
 
     /* -- recorded calls -- */
     unsigned starts, stops, abandons;

@@ -240,6 +240,9 @@ bool timeline_fetch(const struct timeline_request *request, const char *path, st
         read_time(backup);
         if (path != NULL && backup->is_single && !backup_has_target(backup))
             backup_find_continuation(backup);
+        backup->result.last_write_s =
+            snapshot_time_to_unix(timeline_extent_of(&backup->timeline, backup->goal.cluster).ended);
+        backup_warn_of_copy(backup);
         request->store->result = backup->result.stored;
         *out = backup->result;
     }

@@ -214,6 +214,20 @@ bool backup_refuse_replay(struct backup *backup, uint64_t revision, uint64_t nex
     return refuse(backup, REASON_TIMELINE_GAP, err);
 }
 
+void backup_warn_of_copy(struct backup *backup)
+{
+    const struct snapshot_name *name = &backup->latest_copy.name;
+    char location[STORE_TEXT_BYTES];
+
+    if (snapshot_time_to_unix(name->time) < backup->result.last_write_s || !cluster_id_is_known(name->cluster))
+        return;
+    backup_locate(backup, &backup->latest_copy, location);
+    snprintf(backup->result.later_copy, sizeof backup->result.later_copy,
+             "the later backups of cluster %" PRIx64 " are not used, because it is a copy: its original went on "
+             "running. If you want the copy's data, specify its snapshot: %.700s",
+             name->cluster.value, location);
+}
+
 /* A new cluster's backup begins with its first snapshot, which is later than the restore that created it. */
 void backup_warn_of_end(struct backup *backup)
 {

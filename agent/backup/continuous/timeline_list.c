@@ -214,14 +214,48 @@ bool timeline_list(struct store *store, const struct store_limits *limits, enum 
     return is_listed;
 }
 
+void timeline_add_to_lineage(const struct timeline *timeline, struct lineage *lineage)
+{
+    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
+        lineage_add_write(lineage, one.cluster, snapshot_time_to_unix(one.ended));
+    lineage_judge(lineage);
+}
+
 /* --- one use of a backup ------------------------------------------------------------------------------------------ */
+static bool is_left_out(const struct backup *backup, struct cluster_id cluster)
+{
+    return lineage_is_copy(backup->timeline.lineage, cluster) &&
+           !(backup_has_target(backup) && cluster_id_equals(cluster, backup->request.cluster));
+}
+
+void backup_drop_copies(struct backup *backup)
+{
+    struct timeline *timeline = &backup->timeline;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        const struct timeline_snapshot snapshot = timeline->snapshots[i];
+        if (is_left_out(backup, snapshot.name.cluster))
+            backup->latest_copy = snapshot;
+        else
+            timeline->snapshots[kept++] = snapshot;
+    }
+    timeline->snapshot_count = kept;
+}
+
 bool backup_list_newest(struct backup *backup, struct usher_error *err)
 {
     const struct timeline_request *request = &backup->request;
     struct folders folders = {0};
+    size_t kept = 0;
 
-    return list_folders(request->store, request->limits, &folders, err) &&
-           list_clusters(request->store, request->limits, &folders, TIMELINE_TAILS, &backup->timeline, err);
+    if (!list_folders(request->store, request->limits, &folders, err))
+        return false;
+    for (size_t i = 0; i < folders.count; i++)
+        if (!is_left_out(backup, folders.clusters[i]))
+            folders.clusters[kept++] = folders.clusters[i];
+    folders.count = kept;
+    return list_clusters(request->store, request->limits, &folders, TIMELINE_TAILS, &backup->timeline, err);
 }
 
 static bool list_for_goal(struct backup *backup, struct listing *listing, struct usher_error *err)

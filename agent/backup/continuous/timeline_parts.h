@@ -14,6 +14,7 @@ struct backup {
     struct store_location folder; /* in which the segments are */
     bool is_single;               /* `given` is the only snapshot */
     struct timeline timeline;
+    struct timeline_snapshot latest_copy; /* of those that were dropped from the timeline; zeroed = none was */
     struct timeline_goal goal;
     /* Which segments of the goal's cluster are listed, by their first revision: */
     uint64_t tail_from;               /* all from here on; 0 also if none is to be listed */
@@ -45,7 +46,9 @@ USHER_MUST_CHECK bool timeline_set_snapshots(struct timeline *timeline, const st
 USHER_MUST_CHECK bool timeline_list_snapshots(struct store *store, const struct store_limits *limits,
                                               struct timeline *timeline, struct usher_error *err);
 /* The backup_ functions here invalidate all pointers to segments. */
-/* Lists the tail of each cluster in the folder. Its snapshots must be listed. */
+/* Removes the snapshots of copies from the timeline, except those of a cluster that the request names. */
+void backup_drop_copies(struct backup *backup);
+/* Lists the tail of each other cluster in the folder. Its snapshots must be listed. */
 USHER_MUST_CHECK bool backup_list_newest(struct backup *backup, struct usher_error *err);
 /* Lists the tail of the cluster of a single snapshot. */
 USHER_MUST_CHECK bool backup_list_beside(struct backup *backup, struct cluster_id cluster, struct usher_error *err);
@@ -81,6 +84,8 @@ USHER_MUST_CHECK bool backup_check_one_history(struct backup *backup, struct ush
 /* -- timeline_explain.c -- */
 /* Adds to the error about a corrupt snapshot what an earlier one can restore. */
 void backup_advise_earlier(struct backup *backup, const struct timeline_snapshot *corrupt, struct usher_error *err);
+/* Sets result.later_copy, once result.last_write_s is known. */
+void backup_warn_of_copy(struct backup *backup);
 /* Sets result.ends_before_target. */
 void backup_warn_of_end(struct backup *backup);
 

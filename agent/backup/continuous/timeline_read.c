@@ -48,6 +48,8 @@ bool backup_open(struct backup *backup, struct usher_error *err)
         return open_single(backup, err);
     if (!timeline_list_snapshots(store, limits, &backup->timeline, err))
         return false;
+    backup->timeline.lineage = store->lineage;
+    backup_drop_copies(backup);
     if (backup->timeline.snapshot_count == 0) /* otherwise err is that of store_find() */
         return is_found && usher_error_set(err, "the snapshots in %s were deleted just now", store->fetched);
     return backup_list_newest(backup, err);
@@ -83,8 +85,10 @@ void backup_close(struct backup *backup)
     struct store *store = backup->request.store;
 
     store->location = backup->given;
-    if (backup->refusal != REASON_UNKNOWN)
+    if (backup->refusal != REASON_UNKNOWN) {
         store->result.reason = backup->refusal;
+        store->result.cluster = backup->goal.cluster;
+    }
     timeline_free(&backup->timeline);
     drop_copy(backup);
 }

@@ -24,21 +24,22 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
 }
 
 /* A generated name ends with "-", 16 hexadecimal digits, ".db" and the suffixes of its encoding. */
-static struct cluster_id cluster_of(const struct taken_snapshot *snapshot)
+struct cluster_id schedule_cluster_in_name(const char *location)
 {
-    const char *dash = strrchr(snapshot->location, '-');
+    const char *dash = strrchr(location, '-');
     struct cluster_id named = {0};
     char hex[ID_TEXT_BYTES] = "";
 
     if (dash == NULL || strlen(dash) < ID_TEXT_BYTES || strncmp(dash + ID_TEXT_BYTES, ".db", strlen(".db")) != 0)
-        return snapshot->cluster;
+        return named;
     memcpy(hex, dash + 1, ID_TEXT_BYTES - 1);
-    return id_from_hex(hex, &named.value) ? named : snapshot->cluster;
+    return id_from_hex(hex, &named.value) ? named : (struct cluster_id){0};
 }
 
 bool schedule_is_current(const struct taken_snapshot *snapshot, struct cluster_id ours, const struct set_record *record)
 {
-    struct cluster_id cluster = cluster_of(snapshot);
+    struct cluster_id named = schedule_cluster_in_name(snapshot->location);
+    struct cluster_id cluster = cluster_id_is_known(named) ? named : snapshot->cluster;
 
     return cluster_id_equals(cluster, cluster_id_is_known(ours) ? ours : record->cluster) &&
            !set_record_replaced(record, cluster);

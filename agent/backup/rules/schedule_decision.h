@@ -22,7 +22,7 @@ struct schedule_facts {
     int64_t every_ms;
     int64_t due_for_ms;                 /* since this sidecar first saw that a snapshot is due */
     bool is_first;                      /* no snapshot of this cluster is known */
-    bool is_requested;                  /* it is due only on this member, for the continuous backup */
+    bool is_requested;                  /* it is due only on this member, outside the schedule */
     bool another_in_progress;           /* another sidecar reports that it is taking a snapshot */
     bool stores_elsewhere[MEMBERS_MAX]; /* by index: its sidecar has another destination, and so another schedule */
     unsigned failures;                  /* our failed attempts since it became due */
@@ -44,6 +44,13 @@ struct schedule_decision {
 /* True if a snapshot is due at the wall-clock time `now_s`. If `last` is more than one interval in the future, its time
  * is not trusted, and a snapshot is due. */
 bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_t now_s);
+
+/* Likewise with --snapshot-at: intervals start at `minute` of the day in UTC, counted from 1 January 1970, and a
+ * snapshot is due unless `last` is of the current one. */
+bool schedule_is_due_at(const struct taken_snapshot *last, int64_t every_ms, int minute, int64_t now_s);
+
+/* The cluster ID in the name of the snapshot at `location`; 0 if it has no generated name. */
+struct cluster_id schedule_cluster_in_name(const char *location);
 
 /* True if `snapshot` is a backup of the current cluster: of `ours`, or of the recorded one while our member has no
  * data, and not of one that a restore has replaced. The ID in the file name takes precedence over snapshot->cluster,

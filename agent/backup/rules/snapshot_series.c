@@ -11,19 +11,21 @@ int snapshot_name_compare(const void *a, const void *b)
     return first->revision == second->revision ? 0 : first->revision < second->revision ? -1 : 1;
 }
 
-/* Returns the index of the highest revision; the latest if there is a tie. */
-static size_t find_highest(const struct snapshot_name *names, size_t count)
+/* Returns the index of the highest revision; the latest if there is a tie. A restore may have given up the later writes
+ * of an ancestor, so those do not count. */
+static size_t find_highest(const struct snapshot_name *names, size_t count, const struct lineage *lineage)
 {
-    size_t highest = 0;
+    size_t highest = count - 1;
 
-    for (size_t at = 1; at < count; at++)
-        if (names[at].revision >= names[highest].revision)
+    for (size_t at = count - 1; at-- > 0;)
+        if (names[at].revision > names[highest].revision &&
+            !lineage_supersedes(lineage, names[count - 1].cluster, names[at].cluster))
             highest = at;
     return highest;
 }
 
-enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at,
-                                            size_t *out_other)
+enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count,
+                                            const struct lineage *lineage, size_t *out_at, size_t *out_other)
 {
     struct cluster_id cluster;
     size_t other = count;
@@ -41,7 +43,7 @@ enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, s
             return SNAPSHOT_NEWEST_OF_TWO;
         }
     }
-    other = find_highest(names, count);
+    other = find_highest(names, count, lineage);
     if (names[other].revision <= names[*out_at].revision)
         return SNAPSHOT_NEWEST_FOUND;
     *out_other = other;

@@ -93,7 +93,9 @@ struct timeline_choice timeline_choose_newest(const struct timeline *timeline)
     uint64_t newest = timeline_extent_of(timeline, latest->cluster).newest;
 
     for (struct timeline_extent other = {0}; timeline_next_cluster(timeline, &other);)
-        if (cluster_id_differs(other.cluster, latest->cluster) && (other.ended > latest->time || other.newest > newest))
+        if (cluster_id_differs(other.cluster, latest->cluster) &&
+            (other.ended > latest->time ||
+             (other.newest > newest && !lineage_supersedes(timeline->lineage, latest->cluster, other.cluster))))
             choice.rival = other.cluster;
     return choice;
 }

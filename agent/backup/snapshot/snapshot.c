@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "snapshot_origin.h"
 #include "snapshot_scheduled.h"
 #include "snapshot_target.h"
 #include "usher/backup/entry_points.h"
@@ -157,6 +158,7 @@ static bool read_member(struct copy *copy, struct deadline by, struct usher_erro
         copy->outcome = REASON_STORE_FOREIGN;
         return false;
     }
+    snapshot_record_origin(copy->admin, &copy->target, endpoint->cluster, by);
     address = endpoint->address;
     name_snapshot(copy, endpoint->revision, endpoint->cluster, by);
     do {
@@ -207,6 +209,7 @@ static bool read_volume(struct copy *copy, struct deadline by, struct usher_erro
         return false;
     copy->decision = admin_decided_for(ADMIN_READ, REASON_SNAPSHOT_NO_QUORUM, wal.member);
     copy->request.from = wal.member;
+    snapshot_record_origin(copy->admin, &copy->target, wal.cluster, by);
     data_read_facts(settings->data_dir, &past);
     name_snapshot(copy, data_newest_revision(settings->data_dir), wal.cluster, by);
     do
@@ -280,7 +283,8 @@ static enum usher_exit take_from_cluster(struct copy *copy, struct deadline by, 
 /* Leaves room for a database that grows by half. */
 static bool is_space_short(const struct snapshot_target *target)
 {
-    int64_t free_bytes = data_dir_free_bytes(store_location(target->store)->path);
+    const struct store_location *location = store_location(target->store);
+    int64_t free_bytes = location->kind == STORE_FILE ? data_dir_free_bytes(location->path) : -1;
 
     return free_bytes >= 0 && (uint64_t)free_bytes < store_space_for_snapshot(store_written_bytes(target->store));
 }

@@ -85,6 +85,8 @@ void snapshot_print_history(const struct admin_command *admin, const struct time
                     result->continues_to);
     if (result->ends_before_target[0] != '\0')
         admin_print(admin, "warning: %s", result->ends_before_target);
+    if (result->later_copy[0] != '\0')
+        admin_print(admin, "warning: %s", result->later_copy);
     if (result->unknown_ttls > 0)
         admin_print(admin,
                     "warning: the backup lacks the TTL of %" PRIu64 " lease%s that ended after revision %" PRIu64
@@ -184,6 +186,18 @@ static void print_row(const struct store_entry *entry)
     putchar('\n');
 }
 
+static void print_copies(const struct store_entry *entries, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        size_t first = 0;
+        while (entries[i].is_copy && !cluster_id_equals(entries[first].name.cluster, entries[i].name.cluster))
+            first++;
+        if (entries[i].is_copy && first == i)
+            fprintf(stderr, "Cluster %" PRIx64 " is a copy. A restore takes its data only if you name its snapshot.\n",
+                    entries[i].name.cluster.value);
+    }
+}
+
 static void print_table(const char *location, const struct store_entry *entries, size_t count)
 {
     if (count == 0) {
@@ -193,6 +207,7 @@ static void print_table(const char *location, const struct store_entry *entries,
     printf(ROW "LOCATION\n", "TIME", "REVISION", "SIZE", "CLUSTER");
     for (size_t i = 0; i < count; i++)
         print_row(&entries[i]);
+    print_copies(entries, count);
     if (count == STORE_LIST_MAX)
         fprintf(stderr, "warning: the list is limited to %d files, so older ones may be missing\n", STORE_LIST_MAX);
 }
@@ -247,9 +262,10 @@ static json_t *entry_json(const struct store_entry *entry)
     char time[UTC_TIME_BYTES], cluster[ID_TEXT_BYTES];
 
     id_to_hex(entry->name.cluster.value, cluster);
-    return json_pack("{so ss? so sI ss?}", "place", foreign_text(entry->location), "time", time_text(entry, time),
+    return json_pack("{so ss? so sI ss? so*}", "place", foreign_text(entry->location), "time", time_text(entry, time),
                      "revision", entry->has_our_name ? json_integer((json_int_t)entry->name.revision) : json_null(),
-                     "bytes", (json_int_t)entry->bytes, "cluster", entry->has_our_name ? cluster : NULL);
+                     "bytes", (json_int_t)entry->bytes, "cluster", entry->has_our_name ? cluster : NULL, "is_copy",
+                     entry->is_copy ? json_true() : NULL);
 }
 
 /* They are nested, because installed kubectl plugins take each top-level array for the snapshots. */

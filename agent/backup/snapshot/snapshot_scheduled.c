@@ -60,6 +60,8 @@ static bool judge(struct scheduled_run *run, const struct location_facts *facts,
     if (names == NULL)
         return usher_error_set(err, "out of memory");
     for (size_t i = 0; i < count; i++) {
+        if (entries[i].is_copy)
+            continue;
         names[i] = entries[i].name;
         if (names[i].revision == EMPTY_REVISION) /* until its second snapshot, a new cluster's data is in segments */
             names[i].revision = timeline_reach(segments, names[i].cluster, EMPTY_REVISION);
@@ -97,10 +99,13 @@ bool scheduled_check_location(struct scheduled_run *run, const struct endpoint_v
     scheduled_begin(run, "checking");
     observe_record(usher);
     if (cluster_id_equals(usher->record.snapshot.cluster, member->cluster) &&
-        schedule_is_stored_in(&usher->record.snapshot, run->target->path))
+        schedule_is_stored_in(&usher->record.snapshot, run->target->path) &&
+        location_server_may_equal(usher->record.snapshot.server,
+                                  location_server_id(run->target->path, usher->settings->s3.endpoint)))
         return true;
     limits = snapshot_limits(run->admin, deadline_in_ms(LIST_MS));
     /* Write-only credentials are recommended, so a location that cannot be listed must not stop the backups. */
+    store_set_running_cluster(run->target->store, member->cluster);
     is_listed = store_list(run->target->store, &limits, &entries, &count, &why);
     if (is_listed && count > 0 &&
         (facts.revision == EMPTY_REVISION || !cluster_id_equals(entries[count - 1].name.cluster, facts.cluster)))

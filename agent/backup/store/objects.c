@@ -113,7 +113,7 @@ bool store_object_write(struct store *store, const char *folder, const char *nam
     store->limits = *limits;
     if (!locate(store, folder, name, &parent, &store->target, err) ||
         (store->s3 == NULL && folder[0] != '\0' && !create_folder(store, parent.path, err)) ||
-        (store->s3 == NULL && !leaves_space_for_snapshot(store, bytes, err)))
+        (store->s3 == NULL && bytes > 0 && !leaves_space_for_snapshot(store, bytes, err)))
         return false;
     do {
         is_done = upload(store, fd, bytes, err) || exists(store);

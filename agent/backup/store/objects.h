@@ -19,7 +19,8 @@ const char *store_object_suffix(const struct store *store);
 
 /* Writes the first `bytes` of `fd`, a seekable file, as the object `folder`/`name`. `name` includes the suffix. The
  * object appears only when it is complete. An existing object is preserved, which is a success. In a bucket, it needs
- * only write permission. In a directory, it fails rather than leave less than store_space_for_snapshot(). */
+ * only write permission. In a directory, it fails rather than leave less than store_space_for_snapshot(), unless
+ * `bytes` is 0. */
 USHER_MUST_CHECK bool store_object_write(struct store *store, const char *folder, const char *name, int fd,
                                          uint64_t bytes, const struct store_limits *limits, struct usher_error *err);
 /* Decrypts and unpacks an object. Its checksum comes last, so discard what was delivered if the call fails.

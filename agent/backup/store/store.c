@@ -62,6 +62,7 @@ void store_close(struct store *store)
         s3_access_erase(&store->s3->access);
         curl_multi_cleanup(store->s3->downloads);
     }
+    free(store->lineage);
     free(store->s3);
     free(store);
 }
@@ -172,56 +173,10 @@ bool store_write_may_restart(struct store *store)
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
-bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES],
-                       struct usher_error *err)
-{
-    struct store_location found;
-
-    store->limits = *limits;
-    if (!store_find(store, &found, err))
-        return false;
-    store_location_format(&found, out_text);
-    return true;
-}
-
 bool store_read(const struct store *store, const struct store_location *from, const struct store_limits *limits,
                 const struct source_sink *to, struct usher_error *err)
 {
     return store->s3 != NULL ? s3_read(store->s3, from, limits, to, err) : store_file_read(from->path, limits, to, err);
-}
-
-static bool read_source(const struct store *store, const struct store_location *source, struct snapshot_reader *reader,
-                        struct usher_error *err)
-{
-    const char *slash = strrchr(source->path, '/');
-    const struct source_sink sink = {reader->name, snapshot_reader_expect, {reader, snapshot_reader_add}};
-    struct snapshot_name name;
-
-    reader->needs_checksum = snapshot_name_read(slash != NULL ? slash + 1 : source->path, &name);
-    if (store_read(store, source, &store->limits, &sink, err))
-        return true;
-    if (store_is_absent(store, source))
-        reader->result.reason = REASON_STORE_NOT_FOUND;
-    return false;
-}
-
-bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err)
-{
-    struct store_location found;
-    struct snapshot_reader reader;
-    bool is_done;
-
-    store->limits = *limits;
-    store_location_format(&store->location, store->fetched);
-    if (!store_find(store, &found, err))
-        return false;
-    store_location_format(&found, store->fetched);
-    is_done = snapshot_reader_begin(&reader, store->fetched, store->encoding.key_file, limits, path, err) &&
-              read_source(store, &found, &reader, err) && snapshot_reader_verify(&reader, err) &&
-              snapshot_reader_commit(&reader, err);
-    store->result = reader.result;
-    snapshot_reader_done(&reader);
-    return is_done;
 }
 
 bool store_receive(int fd, const char *label, const char *key_file, const struct store_limits *limits, const char *path,

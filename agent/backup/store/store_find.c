@@ -1,66 +1,15 @@
-/* Resolves a location to one snapshot: the file or object that it names, or the newest snapshot in the folder. */
-#include <errno.h>
+/* Resolves a location to one snapshot, and reads it: the file or object that it names, or the newest in the folder. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/continuous/segment.h"
 #include "backup/store/s3/s3.h"
+#include "store_lineage.h"
 #include "usher/util/bounded_text.h"
 
-enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200, NAME_LIST_MAX = 1000 * 1000 };
-
-bool store_location_join(const struct store_location *folder, const char *name, struct store_location *out,
-                         struct usher_error *err)
-{
-    const char *slash = folder->path[0] == '\0' || strcmp(folder->path, "/") == 0 ? "" : "/";
-    int length;
-
-    *out = *folder;
-    out->is_single = true;
-    length = snprintf(out->path, sizeof out->path, "%s%s%s", folder->path, slash, name);
-    return (length > 0 && (size_t)length < sizeof out->path) ||
-           usher_error_set(err, "the backup location is too long to append a snapshot name");
-}
-
-bool store_walk(const struct store *store, const struct folder_visitor *visitor, struct usher_error *err)
-{
-    return store->s3 != NULL ? s3_walk(store->s3, &store->location, &store->limits, visitor, err)
-                             : store_file_walk(store->location.path, visitor, err);
-}
-
-bool store_stat(const struct store *store, struct folder_item *out, struct usher_error *err)
-{
-    return store->s3 != NULL ? s3_stat(store->s3, &store->location, &store->limits, out, err)
-                             : store_file_stat(store->location.path, out, err);
-}
-
-bool store_is_absent(const struct store *store, const struct store_location *location)
-{
-    return store->s3 != NULL ? store->s3->status == 404 : access(location->path, F_OK) != 0 && errno == ENOENT;
-}
-
-/* Credentials may be allowed to read and not to list. A policy for "PREFIX/" and below denies reading the object
- * "PREFIX". */
-bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single, struct folder_item *out,
-                        struct usher_error *err)
-{
-    const struct s3 *s3 = store->s3;
-    struct usher_error problem = {0};
-
-    *out_is_single = false;
-    if (store->location.path[0] == '\0' || (!is_listed && s3 != NULL && s3->status != 403))
-        return is_listed;
-    *out_is_single = store_stat(store, out, &problem);
-    if (*out_is_single || !is_listed)
-        return *out_is_single;
-    if (s3 == NULL || s3->status == 404 || s3->status == 403)
-        return true;
-    if (err != NULL)
-        *err = problem;
-    return false;
-}
+enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200 };
 
 /* --- a folder without generated snapshot names -------------------------------------------------------------------- */
 /* The most recently modified items, newest first. Subfolders come last. */
@@ -80,6 +29,8 @@ static bool add_to_sample(void *self, const struct folder_item *item, struct ush
     size_t at = sample->shown_count;
 
     (void)err;
+    if (item->is_folder && strcmp(item->name, LINEAGE_FOLDER) == 0)
+        return true;
     if (item->is_folder && segment_folder_read(item->name, &(struct cluster_id){0})) {
         sample->has_segments = true;
         return true;
@@ -129,44 +80,6 @@ static bool explain_no_snapshot(struct store *store, struct usher_error *err)
 }
 
 /* --- a folder with generated snapshot names ----------------------------------------------------------------------- */
-static bool ensure_capacity(struct name_list *list, struct usher_error *err)
-{
-    size_t capacity = list->capacity == 0 ? 64 : 2 * list->capacity;
-    struct snapshot_name *names;
-
-    if (list->count < list->capacity)
-        return true;
-    names = capacity <= NAME_LIST_MAX ? reallocarray(list->names, capacity, sizeof *names) : NULL;
-    if (names == NULL)
-        return usher_error_set(err, "the backup location has more than %zu snapshots, too many to list", list->count);
-    list->names = names;
-    list->capacity = capacity;
-    return true;
-}
-
-static bool name_list_add(void *self, const struct folder_item *item, struct usher_error *err)
-{
-    struct name_list *list = self;
-    struct snapshot_name name;
-
-    if (item->is_folder || !snapshot_name_read(item->name, &name))
-        return true;
-    if (!ensure_capacity(list, err))
-        return false;
-    list->names[list->count++] = name;
-    return true;
-}
-
-bool store_list_names(const struct store *store, struct name_list *out, struct usher_error *err)
-{
-    const struct folder_visitor visitor = {.prefix = "etcd-", .visit = name_list_add, .self = out};
-    bool is_listed = store_walk(store, &visitor, err);
-
-    if (out->count > 1)
-        qsort(out->names, out->count, sizeof *out->names, snapshot_name_compare);
-    return is_listed;
-}
-
 static bool location_of(const struct store *store, const struct snapshot_name *name, struct store_location *out,
                         struct usher_error *err)
 {
@@ -203,12 +116,53 @@ static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at
     return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
+/* `original` is NULL if no other cluster has a snapshot. */
+static bool refuse_copy(struct store *store, const struct snapshot_name *copy, const struct snapshot_name *original,
+                        struct usher_error *err)
+{
+    char location[STORE_TEXT_BYTES], original_location[STORE_TEXT_BYTES] = "";
+    struct store_location found, another;
+
+    if (!location_of(store, copy, &found, err) || (original != NULL && !location_of(store, original, &another, err)))
+        return false;
+    store_location_format(&found, location);
+    if (original != NULL)
+        store_location_format(&another, original_location);
+    store->result.reason = REASON_STORE_AMBIGUOUS;
+    usher_error_set(err,
+                    "the only recent snapshots in the backup location are those of a copy, which may have taken over");
+    usher_error_seen(err, "the copy's newest is %s. The original's %s%s", location,
+                     original != NULL ? "is over a week older: " : "are gone", original_location);
+    usher_error_next(err, "specify the snapshot to use");
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
+}
+
+/* Returns the number of the other snapshots, which it moves to the front. */
+static size_t drop_copies(const struct lineage *lineage, const struct name_list *list)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < list->count; i++)
+        if (!lineage_is_copy(lineage, list->names[i].cluster))
+            list->names[kept++] = list->names[i];
+    return kept;
+}
+
 static bool choose(struct store *store, const struct name_list *list, struct store_location *out,
                    struct usher_error *err)
 {
-    size_t at = 0, other = 0;
+    const struct snapshot_name latest = list->count > 0 ? list->names[list->count - 1] : (struct snapshot_name){0};
+    size_t at = 0, other = 0, count;
 
-    switch (snapshot_series_newest(list->names, list->count, &at, &other)) {
+    if (list->count > 0 && !store_read_lineage(store, list, err))
+        return false;
+    count = drop_copies(store->lineage, list);
+    if (count == 0 && list->count > 0)
+        return refuse_copy(store, &latest, NULL, err);
+    if (count > 0 &&
+        snapshot_time_to_unix(latest.time) - snapshot_time_to_unix(list->names[count - 1].time) > COPY_TAKES_OVER_S)
+        return refuse_copy(store, &latest, &list->names[count - 1], err);
+    switch (snapshot_series_newest(list->names, count, store->lineage, &at, &other)) {
     case SNAPSHOT_NEWEST_FOUND: return location_of(store, &list->names[at], out, err);
     case SNAPSHOT_NEWEST_OF_TWO: return refuse_ambiguous(store, &list->names[at], &list->names[other], true, err);
     case SNAPSHOT_NEWEST_LACKS_WRITES:
@@ -236,4 +190,52 @@ bool store_find(struct store *store, struct store_location *out, struct usher_er
         is_found = is_found && choose(store, &list, out, err);
     free(list.names);
     return is_found;
+}
+
+bool store_find_newest(struct store *store, const struct store_limits *limits, char out_text[STORE_TEXT_BYTES],
+                       struct usher_error *err)
+{
+    struct store_location found;
+
+    store->limits = *limits;
+    if (!store_find(store, &found, err))
+        return false;
+    store_location_format(&found, out_text);
+    return true;
+}
+
+/* --- reading that snapshot ------------------------------------------------------------------------------------------
+ */
+static bool read_source(const struct store *store, const struct store_location *source, struct snapshot_reader *reader,
+                        struct usher_error *err)
+{
+    const char *slash = strrchr(source->path, '/');
+    const struct source_sink sink = {reader->name, snapshot_reader_expect, {reader, snapshot_reader_add}};
+    struct snapshot_name name;
+
+    reader->needs_checksum = snapshot_name_read(slash != NULL ? slash + 1 : source->path, &name);
+    if (store_read(store, source, &store->limits, &sink, err))
+        return true;
+    if (store_is_absent(store, source))
+        reader->result.reason = REASON_STORE_NOT_FOUND;
+    return false;
+}
+
+bool store_fetch(struct store *store, const struct store_limits *limits, const char *path, struct usher_error *err)
+{
+    struct store_location found;
+    struct snapshot_reader reader;
+    bool is_done;
+
+    store->limits = *limits;
+    store_location_format(&store->location, store->fetched);
+    if (!store_find(store, &found, err))
+        return false;
+    store_location_format(&found, store->fetched);
+    is_done = snapshot_reader_begin(&reader, store->fetched, store->encoding.key_file, limits, path, err) &&
+              read_source(store, &found, &reader, err) && snapshot_reader_verify(&reader, err) &&
+              snapshot_reader_commit(&reader, err);
+    store->result = reader.result;
+    snapshot_reader_done(&reader);
+    return is_done;
 }

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store_parts.h"
+#include "store_lineage.h"
 
 /* gcc 12's analyzer loses a pointer stored at a variable index, and reports each row's location as leaked. */
 #ifndef __clang__
@@ -21,6 +21,7 @@ struct collection {
     const struct store_location *location;
     struct row *rows; /* CAPACITY of them */
     size_t count;
+    bool has_lineage; /* that subfolder exists */
 };
 
 static int compare_rows(const void *a, const void *b)
@@ -81,6 +82,7 @@ static bool visit(void *self, const struct folder_item *item, struct usher_error
     struct collection *all = self;
     struct store_location location;
 
+    all->has_lineage |= item->is_folder && strcmp(item->name, LINEAGE_FOLDER) == 0;
     return item->is_folder ||
            (store_location_join(all->location, item->name, &location, err) && add(all, &location, item, err));
 }
@@ -98,6 +100,20 @@ static bool collect(const struct store *store, struct collection *all, struct us
         return is_listed;
     return store_probe_single(store, is_listed, &is_single, &single, err) &&
            (!is_single || add(all, &store->location, &single, err));
+}
+
+static bool find_copies(struct store *store, const struct collection *all, struct usher_error *err)
+{
+    struct name_list snapshots = {0};
+    bool is_read;
+
+    if (!all->has_lineage)
+        return true;
+    is_read = store_list_names(store, &snapshots, err) && store_read_lineage(store, &snapshots, err);
+    free(snapshots.names);
+    for (size_t i = 0; is_read && i < all->count; i++)
+        all->rows[i].entry.is_copy = lineage_is_copy(store->lineage, all->rows[i].entry.name.cluster);
+    return is_read;
 }
 
 /* Returns one allocation with the entries followed by their locations, or NULL if out of memory. */
@@ -132,7 +148,7 @@ bool store_list(struct store *store, const struct store_limits *limits, struct s
     if (all.rows == NULL)
         return usher_error_set(err, "out of memory");
     store->limits = *limits;
-    if (collect(store, &all, err)) {
+    if (collect(store, &all, err) && find_copies(store, &all, err)) {
         trim(&all);
         entries = pack(&all);
         if (entries == NULL)

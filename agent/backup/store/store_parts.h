@@ -41,6 +41,7 @@ struct source_sink {
     struct byte_sink content;
 };
 
+struct lineage;
 struct s3;
 
 struct store {
@@ -54,6 +55,8 @@ struct store {
     uint64_t stored_bytes;                 /* after encoding */
     struct encoder *encoder;               /* of the current write; NULL = it is stored as given */
     struct atomic_file file;               /* used if the location is a directory */
+    struct cluster_id running;             /* of store_set_running_cluster() */
+    struct lineage *lineage;               /* owned; as of the last listing of the folder. NULL = none */
     struct s3 *s3;                         /* NULL unless the location is in S3 */
 };
 
@@ -71,7 +74,7 @@ USHER_MUST_CHECK bool store_read(const struct store *store, const struct store_l
                                  const struct store_limits *limits, const struct source_sink *to,
                                  struct usher_error *err);
 
-/* --- resolving a location to a snapshot (store_find.c) ------------------------------------------------------------ */
+/* --- the contents of a folder (store_folder.c) -------------------------------------------------------------------- */
 /* The location of the file or object `name` in `folder`. */
 USHER_MUST_CHECK bool store_location_join(const struct store_location *folder, const char *name,
                                           struct store_location *out, struct usher_error *err);
@@ -89,6 +92,8 @@ bool store_is_absent(const struct store *store, const struct store_location *loc
  * (`is_listed` false). Returns false, with err set, if that is unknown or the listing's error still applies. */
 USHER_MUST_CHECK bool store_probe_single(const struct store *store, bool is_listed, bool *out_is_single,
                                          struct folder_item *out, struct usher_error *err);
+
+/* --- resolving a location to a snapshot (store_find.c) ------------------------------------------------------------ */
 /* The snapshot that the store's location names, or the newest one in it. Sets the store's result.reason on failure. */
 USHER_MUST_CHECK bool store_find(struct store *store, struct store_location *out, struct usher_error *err);
 

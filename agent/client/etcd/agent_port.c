@@ -7,6 +7,7 @@
 #include "usher/client/etcd/client_parts.h"
 #include "usher/cluster/plan_state.h"
 #include "usher/cluster/record_restore.h"
+#include "usher/record/origin_json.h"
 #include "usher/record/record_json.h"
 #include "usher/record/shipping_json.h"
 #include "usher/util/json_fields.h"
@@ -182,6 +183,7 @@ static void parse_report(const json_t *status, struct agent_report *out)
     out->disk = parse_disk(status);
     parse_learner(json_object_get(status, "learner"), &out->learner);
     out->changes = parse_changes(status);
+    out->origin = origin_read(json_object_get(json_object_get(status, "snapshots"), "origin"));
     out->snapshot_failed = json_is_string(json_object_get(json_object_get(status, "snapshots"), "failure"));
     out->has_free_bytes = json_is_integer(free_bytes);
     out->free_bytes = json_integer_value(free_bytes);

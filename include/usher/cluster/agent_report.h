@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "usher/cluster/api_facts.h"
+#include "usher/cluster/location_report.h"
 #include "usher/cluster/member_list.h"
 #include "usher/cluster/shipping_report.h"
 #include "usher/cluster/taken_snapshot.h"
@@ -66,7 +67,8 @@ struct agent_report {
     struct disk_report disk;
     struct learner_report learner;
     struct shipping_report changes;
-    bool snapshot_failed; /* it failed to take the last snapshot that was due */
+    struct cluster_origin origin; /* of `cluster` */
+    bool snapshot_failed;         /* it failed to take the last snapshot that was due */
     bool has_free_bytes, has_connections;
     int64_t free_bytes;   /* on the data volume */
     uint64_t connections; /* from remote clients */

@@ -51,6 +51,8 @@ struct task_status {
     struct taken_snapshot last_snapshot; /* the newest known successful one, by any member */
     bool is_taking_snapshot;
     bool snapshot_is_late; /* the last one is older than twice the interval */
+    struct cluster_origin origin;
 
-    struct shipping_status changes; /* shipping_task.c */
+    struct shipping_status changes;  /* shipping_task.c */
+    struct location_status location; /* location_task.c */
 };

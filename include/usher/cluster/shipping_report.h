@@ -17,6 +17,7 @@ struct shipping_progress {
     uint64_t from, shipped;
     /* The highest revision that a snapshot and the segments after it reach. Below `from`, the run lacks a snapshot. */
     uint64_t restorable;
+    uint64_t server;        /* location_server_id() of the store that has these files; 0 = not reported */
     struct auth_state auth; /* the latest that a snapshot is known to contain */
     bool has_diverged;      /* the cluster's revision was seen below its backup's, so they have different histories */
 };

@@ -12,6 +12,7 @@ struct taken_snapshot {
     uint64_t revision, bytes;
     struct cluster_id cluster; /* 0 = not reported */
     struct member_id member;   /* the member that it was read from */
+    uint64_t server;           /* location_server_id(); 0 = not reported */
     char sha256[SHA256_TEXT_BYTES];
     char location[LOCATION_TEXT_BYTES];
 };

@@ -37,4 +37,9 @@
       "restore.decryptionKeySecret)")                                                                                  \
     X(1223, STORE_KEY_WRONG, "snapshot-key-wrong", "Snapshots", "the backup is encrypted for another key",             \
       "give --decryption-key the private key of a recipient that was set when the backup was written; after a key "    \
-      "rotation, put the old and the new key into one file")
+      "rotation, put the old and the new key into one file")                                                           \
+    X(1224, STORE_TWO_WRITERS, "snapshot-two-writers", "Snapshots", "two clusters write to the same backup location",  \
+      "give each cluster a backup location of its own (chart: snapshots.to). For a rehearsal, turn its backups off")   \
+    X(1225, STORE_LOST, "snapshot-missing", "Snapshots", "the backup location lacks backups that were saved to it",    \
+      "the agent takes a new snapshot. Find out what has deleted the files, such as a lifecycle rule that is shorter " \
+      "than the backup interval")

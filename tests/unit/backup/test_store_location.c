@@ -145,7 +145,7 @@ static void interleaved_clusters_make_the_newest_ambiguous(void **state)
 
         for (size_t at = 0; at < count; at++)
             names[at] = (struct snapshot_name){20261231000000 + at, 7, {(uint64_t)rows[i].series[at]}, SNAPSHOT_PLAIN};
-        verdict = snapshot_series_newest(names, count, &newest, &other);
+        verdict = snapshot_series_newest(names, count, NULL, &newest, &other);
         if (verdict != rows[i].verdict || (int)newest != rows[i].newest || (int)other != rows[i].other)
             fail_msg("%s: %d %d %d", rows[i].series, (int)verdict, (int)newest, (int)other);
     }
@@ -177,7 +177,7 @@ static void a_newest_snapshot_that_lacks_writes_is_reported(void **state)
         for (size_t at = 0; at < count; at++)
             names[at] = (struct snapshot_name){
                 20261231000000 + at, cases[i].revisions[at], {(uint64_t)cases[i].series[at]}, SNAPSHOT_PLAIN};
-        verdict = snapshot_series_newest(names, count, &newest, &other);
+        verdict = snapshot_series_newest(names, count, NULL, &newest, &other);
         if (verdict != cases[i].verdict || (int)newest != cases[i].newest || (int)other != cases[i].other)
             fail_msg("%s: %d %d %d", cases[i].what, (int)verdict, (int)newest, (int)other);
     }

@@ -29,6 +29,7 @@ static int set_up(void **state)
     fake.settings.snapshot_every_ms = 24 * 3600 * 1000;
     snprintf(fake.settings.snapshot_to, sizeof fake.settings.snapshot_to, "file:/snapshots");
     fake_world_sidecar(&fake, &sidecar);
+    fake.job.refused_command = "check-location";
     sidecar.publish = publish;
     sidecar.take_poke = take_poke;
     fake_job_returns(&fake.job, &(struct taken_snapshot){

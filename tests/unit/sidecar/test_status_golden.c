@@ -180,7 +180,7 @@ static void disks(void)
 
 static void backups(void)
 {
-    static const struct taken_snapshot last = {FAKE_NOW_S - 600, 4711, 8123456, {FAKE_CLUSTER}, {2}, "ab",
+    static const struct taken_snapshot last = {FAKE_NOW_S - 600, 4711, 8123456, {FAKE_CLUSTER}, {2}, 0, "ab",
                                                "s3://b/x.db"};
 
     fake.settings.snapshot_every_ms = 3600 * 1000;
@@ -189,6 +189,8 @@ static void backups(void)
     sidecar.usher.counters.snapshots_failed = 15;
     sidecar.report.status.last_snapshot = last;
     sidecar.report.status.snapshot_is_late = true;
+    sidecar.report.status.location = (struct location_status){.problem = "the listing is denied"};
+    sidecar.report.status.origin = (struct cluster_origin){{0}, {0xa1}, FAKE_NOW_S - 86400};
     sidecar.report.status.archives = (struct archive_usage){true, 3, 5000000, 1, 2000000};
     sidecar.report.status.volume_is_writable = sidecar.report.status.auth_is_enabled = TRI_YES;
     sidecar.report.status.alarms.is_known = true;

@@ -35,6 +35,8 @@ struct timeline_result {
     bool has_segments;     /* the backup has segments of that cluster, read or not */
     bool is_folded;        /* false: the file is the base, unchanged, with its history */
     char ends_before_target[MESSAGE_BYTES / 4]; /* the warning that the backup ends before the time; "" = it does not */
+    char later_copy[MESSAGE_BYTES / 4];         /* the warning that a copy has later backups; "" = none has */
+    int64_t last_write_s;                       /* the time of that cluster's latest listed file */
     struct store_result stored;                 /* of the base */
     char skipped[MESSAGE_BYTES / 4]; /* why a segment was unusable, and other files were read instead; "" = none was */
 };
@@ -72,6 +74,8 @@ enum timeline_scope {
 USHER_MUST_CHECK bool timeline_list(struct store *store, const struct store_limits *limits, enum timeline_scope scope,
                                     struct timeline *out, struct usher_error *err);
 void timeline_free(struct timeline *timeline);
+/* Adds the segments as writes of their clusters, and judges the lineage again. */
+void timeline_add_to_lineage(const struct timeline *timeline, struct lineage *lineage);
 
 /* Formats Unix time as "2026-12-31T23:59:59Z", with milliseconds unless they are 0. Returns `out`. */
 const char *timeline_time_text(int64_t time_ms, char out[UTC_TIME_BYTES]);

@@ -1,9 +1,9 @@
 /* The snapshots in a backup location, judged from their names alone: which is the newest, and which may be deleted
- * under --snapshot-keep (agent/backup/rules/README.md, Snapshots). A wrong choice would restore the keys of another
+ * by retention (agent/backup/rules/README.md, Snapshots). A wrong choice would restore the keys of another
  * cluster. */
 #pragma once
 
-#include "usher/cluster/set_record.h"
+#include "usher/backup/rules/lineage.h"
 
 /* The suffixes .db, .db.gz and .db.gz.age. Snapshots of all three form one series. */
 enum snapshot_encoding { SNAPSHOT_PLAIN = 0, SNAPSHOT_GZIP, SNAPSHOT_AGE };
@@ -21,8 +21,8 @@ enum snapshot_newest {
     /* The snapshots of two clusters are interleaved, so only an operator knows which is wanted. One cluster followed by
      * another, as after a restore, is accepted. */
     SNAPSHOT_NEWEST_OF_TWO,
-    /* The latest snapshot has a lower revision than an earlier one: a clock was wrong, or an empty cluster was
-     * bootstrapped after the old one was lost. */
+    /* The latest snapshot has a lower revision than an earlier one that is not of an ancestor: a clock was wrong, or an
+     * empty cluster was bootstrapped after the old one was lost. */
     SNAPSHOT_NEWEST_LACKS_WRITES,
 };
 
@@ -31,9 +31,9 @@ int snapshot_name_compare(const void *a, const void *b);
 
 /* Stores the index of the latest snapshot in *out_at. `names` must be sorted by snapshot_name_compare(). *out_other
  * receives the other cluster's newest snapshot for SNAPSHOT_NEWEST_OF_TWO, and the one with the highest revision for
- * SNAPSHOT_NEWEST_LACKS_WRITES. */
-enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count, size_t *out_at,
-                                            size_t *out_other);
+ * SNAPSHOT_NEWEST_LACKS_WRITES. `lineage` may be NULL. */
+enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count,
+                                            const struct lineage *lineage, size_t *out_at, size_t *out_other);
 
 enum { EMPTY_REVISION = 1 }; /* of a cluster in which no key was ever written */
 

@@ -27,6 +27,7 @@ struct timeline {
     struct timeline_snapshot *snapshots; /* sorted by snapshot_name_compare() */
     struct timeline_segment *segments;   /* sorted by timeline_segment_compare() */
     size_t snapshot_count, segment_count, segment_capacity;
+    const struct lineage *lineage; /* borrowed; NULL = no cluster's origin is known */
 };
 
 int timeline_segment_compare(const void *a, const void *b); /* for qsort() */
@@ -55,7 +56,8 @@ struct timeline_choice {
     struct cluster_id rival; /* if known, only the user can choose between the two */
 };
 
-/* The cluster of the latest snapshot, of which there must be one. A rival has later or higher segments. */
+/* The cluster of the latest snapshot, of which there must be one. A rival has later segments, or higher ones without
+ * being its ancestor. */
 struct timeline_choice timeline_choose_newest(const struct timeline *timeline);
 /* The cluster that had this revision, or that ran at this time; the nearest if none did. `preferred` wins against a
  * rival, and may be 0. */

@@ -84,8 +84,10 @@ USHER_MUST_CHECK bool store_prune(struct store *store, const struct snapshot_ret
  * once per process. Call it before anything else reads standard input. Any other key file is read when it is needed. */
 USHER_MUST_CHECK bool store_read_key_input(const char *key_file, const struct store_limits *limits,
                                            struct usher_error *err);
-/* Finds the snapshot that the location names, or else the newest one in it, judged by file name. Also fails if there is
- * no snapshot or the choice is ambiguous; err says which. */
+/* Names the caller's own cluster. It has a quorum, so the clusters that were restored from it count as copies. */
+void store_set_running_cluster(struct store *store, struct cluster_id cluster);
+/* Finds the snapshot that the location names, or else the newest one in it that is not a copy's, judged by file name.
+ * Also fails if there is no snapshot or the choice is ambiguous; err says which. */
 USHER_MUST_CHECK bool store_find_newest(struct store *store, const struct store_limits *limits,
                                         char out_text[STORE_TEXT_BYTES], struct usher_error *err);
 /* Saves the snapshot that store_find_newest() would select. `path` becomes a verified standard snapshot (the database
@@ -96,8 +98,9 @@ USHER_MUST_CHECK bool store_fetch(struct store *store, const struct store_limits
 const char *store_fetched(const struct store *store); /* the location that the last store_fetch() read */
 
 struct store_result {
-    enum reason reason; /* one of reason_store.h; on success REASON_STORE_VERIFIED or REASON_STORE_UNVERIFIED */
-    bool is_partial;    /* store_list() failed after it had seen some files */
+    enum reason reason;        /* one of reason_store.h; on success REASON_STORE_VERIFIED or REASON_STORE_UNVERIFIED */
+    bool is_partial;           /* store_list() failed after it had seen some files */
+    struct cluster_id cluster; /* whose backup does not reach the target, if that is the reason; 0 = unknown */
     /* On success only: */
     uint64_t bytes; /* of the standard snapshot */
     unsigned char sum[STORE_SUM_BYTES];
@@ -121,6 +124,7 @@ struct store_entry {
     /* name.time always matches time_s; revision and cluster are 0 (unknown) unless has_our_name. */
     struct snapshot_name name;
     bool has_our_name; /* false: any other file or object, which need not be a snapshot at all */
+    bool is_copy;      /* its cluster is a copy (rules/lineage.h) */
     int64_t time_s;    /* Unix time: from our name, else the modification time; 0 = unknown */
     uint64_t bytes;    /* as stored, so possibly compressed */
 };

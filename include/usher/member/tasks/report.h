@@ -42,5 +42,7 @@ struct report {
     const struct message *peer_certificate_warning; /* etcd distrusts its own peer certificate */
     const struct message *snapshot_failure;         /* our last failure, until a snapshot succeeds */
     const struct message *shipping_warning;         /* the continuous backup fails, or is behind */
+    const struct message *location_loss_warning;    /* the backup location lacks files that were saved */
+    const struct message *location_writer_warning;  /* another cluster writes to it */
     const char *restore_advice;                     /* during an outage, the best source and its command */
 };

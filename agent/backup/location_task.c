@@ -1,0 +1,250 @@
+/* Checks that the backup location has what the status reports, and that no other cluster writes to it. A job lists the
+ * location (check_command.c), so this task never waits for the store. */
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+
+#include "backup/rules/location_decision.h"
+#include "backup/rules/schedule_decision.h"
+#include "location_finding.h"
+#include "usher/backup/entry_points.h"
+#include "usher/member/tasks/task.h"
+#include "usher/util/utc_time.h"
+
+enum { CHECK_LIMIT_MS = 60 * 1000 };
+
+static const struct job check_job = {.command = "check-location", .stall_ms = CHECK_LIMIT_MS + 10 * 1000};
+
+struct location_memory {
+    struct location_status status;
+    bool is_checking;
+    int64_t check_at_ms;
+    unsigned failures; /* consecutive */
+
+    int64_t snapshot_at_s; /* of the last known snapshot */
+    uint64_t reported;     /* the highest revision that the status has called restorable since that snapshot */
+    uint64_t expected;     /* `reported` when the job began. Later files may have missed its listing */
+    int64_t expected_snapshot_at_s;
+
+    unsigned repairs;
+    int64_t repaired_at_ms;
+    struct message loss_warning, writer_warning;
+};
+
+static struct location_schedule schedule_of(const struct iteration *iteration)
+{
+    const struct settings *settings = iteration->usher->settings;
+
+    return (struct location_schedule){settings->snapshot_every_ms, settings->snapshot_changes_ms};
+}
+
+/* Each warning is an event once, when it begins. */
+static void set_warning(struct message *kept, const struct iteration *iteration, enum reason reason, const char *event,
+                        const struct message *warning)
+{
+    if (kept->text[0] == '\0')
+        usher_warn(iteration->usher, reason, event, warning);
+    *kept = *warning;
+}
+
+/* --- other clusters --- */
+static void describe_own_copy(const struct location_finding *finding, struct message *out)
+{
+    message_seen(out,
+                 "this cluster is a copy: it was restored from the backups of cluster %" PRIx64
+                 ", and the original went on writing. A restore from this location takes the original's data",
+                 finding->copy_of.value);
+    message_next(out, "give this cluster a backup location of its own (chart: snapshots.to). That is urgent if it has "
+                      "taken over from the original. A rehearsal needs none");
+}
+
+static void describe_other_writer(const struct location_finding *finding, struct message *out)
+{
+    char time[UTC_TIME_BYTES];
+
+    message_seen(out, "cluster %" PRIx64 " wrote to it at %s. %s", finding->other.value,
+                 utc_time_text(finding->other_wrote_at_s, UTC_MINUTES, time),
+                 finding->is_other_a_copy ? "That is a copy, so a restore takes its data only if it is named"
+                                          : "A restore may be refused until one snapshot is named");
+    message_next(out, "%s", reason_remedy(REASON_STORE_TWO_WRITERS));
+}
+
+static void judge_writers(struct location_memory *memory, const struct iteration *iteration,
+                          const struct location_finding *finding)
+{
+    const struct location_schedule schedule = schedule_of(iteration);
+    struct message warning;
+
+    message_set(&warning, "%s", reason_sentence(REASON_STORE_TWO_WRITERS));
+    if (cluster_id_is_known(finding->copy_of)) {
+        describe_own_copy(finding, &warning);
+    } else if (cluster_id_is_known(finding->other) &&
+               location_is_recent(&schedule, ((int64_t)time(NULL) - finding->other_wrote_at_s) * 1000)) {
+        describe_other_writer(finding, &warning);
+    } else {
+        message_clear(&memory->writer_warning);
+        return;
+    }
+    set_warning(&memory->writer_warning, iteration, REASON_STORE_TWO_WRITERS, "SnapshotLocationHasTwoWriters",
+                &warning);
+}
+
+/* --- our own files --- */
+static void note_loss(struct location_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct task_status *reported = iteration_last_status(iteration);
+    const struct location_schedule schedule = schedule_of(iteration);
+    const struct location_loss loss = {
+        .revision = memory->status.revision,
+        .is_writer =
+            member_id_equals(reported->last_snapshot.member, iteration->id) || reported->changes.report.is_shipping,
+        .repairs = location_is_recent(&schedule, now_ms - memory->repaired_at_ms) ? memory->repairs : 0,
+        .since_repair_ms = now_ms - memory->repaired_at_ms};
+    struct message warning;
+
+    if (memory->status.lost_snapshot_at_s != 0 || !location_is_repaired(&schedule, &loss))
+        return;
+    memory->status.lost_snapshot_at_s = memory->snapshot_at_s;
+    memory->repairs = loss.repairs + 1;
+    memory->repaired_at_ms = now_ms;
+    message_set_reason(&warning, REASON_STORE_LOST);
+    if (loss.revision == 0)
+        message_seen(&warning, "%.300s has no snapshot of this cluster", iteration->usher->settings->snapshot_to);
+    else
+        message_seen(&warning, "revision %" PRIu64 " was saved, and the files reach only revision %" PRIu64,
+                     memory->expected, loss.revision);
+    set_warning(&memory->loss_warning, iteration, REASON_STORE_LOST, "BackupMissing", &warning);
+}
+
+static void note_finding(struct location_memory *memory, const struct iteration *iteration,
+                         const struct location_finding *finding, int64_t now_ms)
+{
+    struct location_status *status = &memory->status;
+    bool is_complete = finding->revision >= memory->expected;
+
+    memory->failures = 0;
+    judge_writers(memory, iteration, finding);
+    if (!is_complete && memory->expected_snapshot_at_s != memory->snapshot_at_s) {
+        memory->check_at_ms = 0; /* a snapshot has been saved since */
+        return;
+    }
+    *status = (struct location_status){.state = is_complete ? LOCATION_VERIFIED : LOCATION_INCOMPLETE,
+                                       .checked_at_ms = now_ms,
+                                       .revision = finding->revision,
+                                       .lost_snapshot_at_s = is_complete ? 0 : status->lost_snapshot_at_s};
+    if (is_complete)
+        message_clear(&memory->loss_warning);
+    else
+        note_loss(memory, iteration, now_ms);
+}
+
+/* Write-only credentials are a normal setup, so this is no warning. A known loss stands until the next snapshot. */
+static void note_failure(struct location_memory *memory, const struct message *cause)
+{
+    message_quote(cause, memory->status.problem, sizeof memory->status.problem);
+    if (memory->failures++ == 0)
+        log_info("the backup location is not verified: %s", memory->status.problem);
+    if (memory->status.state == LOCATION_VERIFIED)
+        memory->status.state = LOCATION_UNVERIFIED;
+    message_clear(&memory->writer_warning);
+}
+
+/* --- the job --- */
+static void schedule_check(struct location_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct location_schedule schedule = schedule_of(iteration);
+
+    memory->check_at_ms = now_ms + location_check_pause_ms(&schedule, memory->failures);
+}
+
+static void follow_check(struct location_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    struct location_finding finding;
+    struct usher_error err = {0};
+    const json_t *result;
+    enum job_state state = world->jobs.poll(world->self, &check_job, &result, &err);
+
+    if (state == JOB_RUNNING)
+        return;
+    memory->is_checking = false;
+    schedule_check(memory, iteration, now_ms);
+    if (state == JOB_DONE && location_finding_read(result, &finding)) {
+        note_finding(memory, iteration, &finding, now_ms);
+        return;
+    }
+    if (state != JOB_FAILED)
+        usher_error_set(&err, "the process exited without reporting a result");
+    note_failure(memory, &err.message);
+}
+
+static void begin_check(struct location_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    char cluster[ID_TEXT_BYTES];
+    const char *const arguments[] = {iteration->usher->settings->snapshot_to, cluster, "--scheduled", NULL};
+    struct usher_error err = {0};
+
+    id_to_hex(iteration->cluster.value, cluster);
+    memory->expected = memory->reported;
+    memory->expected_snapshot_at_s = memory->snapshot_at_s;
+    memory->is_checking = world->jobs.start(world->self, &check_job, arguments, CHECK_LIMIT_MS, &err);
+    if (memory->is_checking)
+        return;
+    schedule_check(memory, iteration, now_ms);
+    note_failure(memory, &err.message);
+}
+
+/* --- the iteration --- */
+/* Returns false while no snapshot of this cluster is known. */
+static bool follow_reports(struct location_memory *memory, const struct iteration *iteration)
+{
+    const struct task_status *reported = iteration_last_status(iteration);
+    const struct taken_snapshot *last = &reported->last_snapshot;
+
+    if (last->at_s == 0 || !schedule_is_current(last, iteration->cluster, &iteration->usher->record))
+        return false;
+    if (last->at_s != memory->snapshot_at_s) {
+        memory->snapshot_at_s = last->at_s;
+        memory->reported = last->revision;
+        if (memory->status.state == LOCATION_INCOMPLETE) {
+            memory->status = (struct location_status){0};
+            memory->check_at_ms = 0;
+            message_clear(&memory->loss_warning);
+        }
+    }
+    if (reported->changes.report.progress.restorable > memory->reported)
+        memory->reported = reported->changes.report.progress.restorable;
+    return true;
+}
+
+/* The job takes the children of this cluster for copies, so only a cluster that serves may run it. */
+static bool may_check(const struct iteration *iteration)
+{
+    return iteration_is_listed(iteration) && iteration_is_serving_voter(iteration) && !iteration->is_stopping &&
+           !iteration->state.other_cluster_is_recorded &&
+           !iteration_last_status(iteration)->changes.report.progress.has_diverged;
+}
+
+static void run_iteration(void *own, const struct iteration *iteration)
+{
+    struct location_memory *memory = own;
+    int64_t now_ms = iteration_now_ms(iteration);
+    bool has_snapshot = iteration->usher->settings->snapshot_every_ms > 0 && follow_reports(memory, iteration);
+
+    if (memory->is_checking)
+        follow_check(memory, iteration, now_ms);
+    else if (has_snapshot && now_ms >= memory->check_at_ms && may_check(iteration))
+        begin_check(memory, iteration, now_ms);
+}
+
+static void report(const void *own, struct report *out)
+{
+    const struct location_memory *memory = own;
+
+    out->status.location = memory->status;
+    out->location_loss_warning = &memory->loss_warning;
+    out->location_writer_warning = &memory->writer_warning;
+}
+
+const struct sidecar_task task_location = {run_iteration, report, sizeof(struct location_memory)};

@@ -1,0 +1,26 @@
+/* Decides when a sidecar lists its backup location, and what follows if a backup is missing from it (README.md, The
+ * location's check). */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct location_schedule {
+    int64_t snapshot_every_ms;
+    int64_t changes_every_ms; /* 0 = off */
+};
+
+/* The pause before the next listing. It grows with consecutive `failures`, as for credentials that may only write. */
+int64_t location_check_pause_ms(const struct location_schedule *schedule, unsigned failures);
+
+struct location_loss {
+    uint64_t revision;       /* that the files still reach; 0 = there is no snapshot of this cluster */
+    bool is_writer;          /* this member took the last snapshot, or uploads the changes */
+    unsigned repairs;        /* the snapshots that it has recently taken for earlier losses */
+    int64_t since_repair_ms; /* of the last of those */
+};
+
+/* True if this member takes a snapshot outside the schedule. */
+bool location_is_repaired(const struct location_schedule *schedule, const struct location_loss *loss);
+/* True if an event of that age still counts: another cluster's last write, or our last repair. */
+bool location_is_recent(const struct location_schedule *schedule, int64_t age_ms);

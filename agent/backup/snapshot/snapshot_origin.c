@@ -1,0 +1,28 @@
+#include "snapshot_origin.h"
+
+#include <time.h>
+
+#include "backup/store/store_lineage.h"
+#include "usher/backup/snapshot/snapshot_location.h"
+#include "usher/record/origin_json.h"
+
+enum { WRITE_MS = 10 * 1000 }; /* the sidecar gives up on a snapshot that reports no progress for 45 s */
+
+void snapshot_record_origin(const struct admin_command *admin, const struct snapshot_target *target,
+                            struct cluster_id cluster, struct deadline by)
+{
+    const struct store_limits limits = snapshot_limits(admin, deadline_earlier(by, deadline_in_ms(WRITE_MS)));
+    struct lineage_marker marker = {.cluster = cluster,
+                                    .at_s = (int64_t)time(NULL),
+                                    .origin = lineage_recorded_origin(&admin->usher.record, cluster)};
+    struct usher_error why = {0};
+    struct cluster_origin saved;
+
+    if (!snapshot_target_is_series(target) || !cluster_id_is_known(cluster))
+        return;
+    saved = origin_file_read(admin->settings->data_dir, cluster);
+    (void)cluster_origin_merge(&marker.origin, &saved);
+    if (cluster_origin_is_known(&marker.origin) && !store_write_marker(target->store, &marker, &limits, &why))
+        admin_print(admin, "warning: cannot record in the backup location which cluster this one was restored from: %s",
+                    why.text);
+}

@@ -1,0 +1,102 @@
+"""What `status` says about the backup is true of the location, or is marked as unverified."""
+import json
+import time
+import urllib.request
+
+import pytest
+from bed.process import wait_until
+from bed.restore import log_of, put
+from s3_server import KEY, S3Server, WRITER
+from test_continuous_backup import assert_restorable, await_backup, changes, s3, secure_pods, snapshots, start  # noqa: F401
+
+pytestmark = pytest.mark.slow
+
+
+def status_of(pod):
+    return json.loads(pod.probe("/status?own")[1])["snapshots"]
+
+
+def page_of(pod):
+    with urllib.request.urlopen(urllib.request.Request(f"http://{pod.ip}:2383/", headers={"Accept": "text/html"}), timeout=30) as page:
+        return page.read().decode()
+
+
+def await_state(pods, state, revision=0):
+    def has_state(pod):
+        location = status_of(pod)["location"]
+        return location["state"] == state and (location["revision"] or 0) >= revision
+    wait_until(lambda: all(map(has_state, pods)), lambda: [status_of(pod) for pod in pods], 120, every=0.2)
+
+
+def readers(bed, server, size):
+    """They list the location every ten seconds, and no scheduled snapshot follows the first within 80 s."""
+    pods = secure_pods(bed, server, size)
+    for pod in pods:
+        pod.env_extra |= {**server.env(KEY), "USHER_SNAPSHOT_EVERY": "80s"}
+    return start(bed, pods)
+
+
+@pytest.mark.parametrize("deleted", ["", "/changes-"], ids=["everything", "the-segments"])
+def test_lost_files_are_reported_and_replaced(bed, s3, deleted):  # noqa: F811
+    pods = readers(bed, s3, 2)
+    revision = put(pods[0], "saved")
+    await_backup(pods, revision)
+    await_state(pods, "verified", revision)
+    s3.room = -1  # uploads fail, so that the loss can be observed
+    for name in [name for name in list(s3.objects["backups"]) if deleted in name]:
+        del s3.objects["backups"][name]
+    await_state(pods, "incomplete")
+    wait_until(lambda: all(changes(pod)["restorable_revision"] < revision for pod in pods), "no member calls the revision restorable")
+    assert "incomplete: " in page_of(pods[0])
+    assert any(log_of(pod, "snapshot-missing") for pod in pods)
+
+    s3.room = None
+    await_state(pods, "verified", revision)
+    assert_restorable(bed, s3, await_backup(pods))
+
+
+@pytest.mark.parametrize("key", [KEY, WRITER], ids=["may-list", "write-only"])
+def test_another_endpoint_is_another_location(bed, s3, key):  # noqa: F811
+    pods, new = start(bed, secure_pods(bed, s3, 2)), S3Server(bed.address(211))
+    try:
+        for pod in reversed(pods):
+            pod.stop()
+            pod.env_extra |= new.env(key)
+            pod.start_and_wait()
+        assert_restorable(bed, new, await_backup(pods))
+    finally:
+        new.close()
+
+
+def test_write_only_credentials_leave_the_location_unverified(bed, s3):  # noqa: F811
+    pod, = start(bed, secure_pods(bed, s3, 1))
+    problem = wait_until(lambda: status_of(pod)["location"]["problem"], "a listing has failed")
+    assert "AccessDenied" in problem and status_of(pod)["location"]["state"] == "unverified"
+    assert "unverified: " in page_of(pod) and not json.loads(pod.probe("/status?own")[1])["warnings"]
+    assert len(snapshots(s3)) <= 2  # the second is for `auth enable`
+
+
+def test_a_script_that_moves_each_snapshot_away_causes_few_more(bed):
+    folder = bed.folder / "backups"
+    folder.mkdir()
+    pod, = bed.set(1, leave="asked")
+    pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "40s", "USHER_SNAPSHOT_TO": f"file:{folder}"}
+    pod.start_and_wait()
+    seen, end = set(), time.monotonic() + 35
+    while time.monotonic() < end:
+        for file in folder.glob("*.db"):
+            seen.add(file.name)
+            file.unlink()
+        time.sleep(0.02)
+    assert 2 <= len(seen) <= 5, seen
+
+
+def test_the_interval_starts_at_the_time_of_day(bed):
+    folder = bed.folder / "backups"
+    folder.mkdir()
+    moment_s = (int(time.time()) + 20) // 60 * 60 + 60
+    pod, = bed.set(1, leave="asked")
+    pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "1d", "USHER_SNAPSHOT_AT": time.strftime("%H:%M", time.gmtime(moment_s)), "USHER_SNAPSHOT_TO": f"file:{folder}"}
+    pod.start_and_wait()
+    wait_until(lambda: len(list(folder.glob("*.db"))) == 2, "the first snapshot, and the scheduled one", 150)
+    assert time.strftime("etcd-%Y%m%dT%H%M", time.gmtime(moment_s)) in max(folder.glob("*.db")).name
