@@ -8,6 +8,7 @@
 #include "backup/rules/schedule_decision.h"
 #include "usher/backup/entry_points.h"
 #include "usher/backup/rules/shipping_decision.h"
+#include "usher/member/join/observe.h"
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"
 #include "usher/record/shipping_json.h"
@@ -17,9 +18,10 @@ enum {
     ASK_MS = 500,
     ELECTION_MS = 3000, /* a longer election only causes a handover */
     RETRY_MS = 2 * SHIPPING_TURN_MS,
+    LAST_UPLOAD_MS = FINISH_LIMIT_MS - 2000, /* so that its failure is still logged */
 };
 
-static const struct job ship_job = {.command = "ship"};
+static const struct job ship_job = {.command = "ship"}, volume_job = {.command = "ship-volume"};
 
 struct shipping_memory {
     struct shipping_facts facts;
@@ -40,6 +42,10 @@ struct shipping_memory {
     struct message failure, warning;
     uint64_t before_gap; /* the last revision before those that it skipped at its start; 0 = none, or reported */
     struct message gap;
+    char unwatchable_cause[PROBLEM_BYTES];
+
+    /* -- the last upload, from the volume -- */
+    bool is_last_upload_due, has_started_last_upload;
 
     /* -- unscheduled snapshots -- */
     struct auth_state auth, auth_before_snapshot;
@@ -271,6 +277,64 @@ static void act(struct shipping_memory *memory, const struct iteration *iteratio
     world->jobs.stop(world->self, &ship_job);
 }
 
+/* --- the last upload --- */
+static bool is_data_sound(const struct iteration *iteration)
+{
+    return !iteration->is_corrupt && !iteration->state.other_cluster_is_recorded &&
+           !set_record_replaced(&iteration->usher->record, iteration->cluster);
+}
+
+static void warn_of_lost_changes(const struct shipping_memory *memory, const struct usher_error *err)
+{
+    log_failure(LOG_LEVEL_WARN, err,
+                "the changes after revision %" PRIu64 " may be only on the members' volumes, so keep those",
+                memory->facts.progress.restorable);
+}
+
+static void follow_last_upload(struct shipping_memory *memory, const struct iteration *iteration)
+{
+    const struct world *world = iteration->usher->world;
+    struct usher_error err = {0};
+    const json_t *result;
+    enum job_state state = world->jobs.poll(world->self, &volume_job, &result, &err);
+    uint64_t revision = 0;
+
+    memory->is_last_upload_due = state == JOB_RUNNING;
+    if (state == JOB_FAILED)
+        warn_of_lost_changes(memory, &err);
+    else if (state == JOB_DONE && json_read_count(result, "revision", &revision))
+        log_info("the backup has all changes on this volume, up to revision %" PRIu64, revision);
+}
+
+/* It is due before the stop signal arrives, because the loop may exit without running this task again. */
+static void upload_last_changes(struct shipping_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    const struct world *world = iteration->usher->world;
+    struct stop_facts stop = {.is_etcd_down = iteration->own.port_accepts == TRI_NO,
+                              .is_data_sound = is_data_sound(iteration),
+                              .since_quorum_ms =
+                                  iteration->quorum_read_at_ms >= 0 ? now_ms - iteration->quorum_read_at_ms : -1};
+    char cluster[ID_TEXT_BYTES], revision[24];
+    const char *const arguments[] = {iteration->usher->settings->snapshot_to, cluster, revision, NULL};
+    struct usher_error err = {0};
+
+    if (memory->has_started_last_upload) {
+        follow_last_upload(memory, iteration);
+        return;
+    }
+    if (stop.is_etcd_down)
+        stop.election_timeout_ms = observe_election_timeout_ms(iteration->usher);
+    memory->is_last_upload_due = shipping_needs_volume(&memory->facts, &stop);
+    if (!memory->is_last_upload_due || !iteration->is_stopping)
+        return;
+    id_to_hex(iteration->cluster.value, cluster);
+    snprintf(revision, sizeof revision, "%" PRIu64, memory->facts.progress.restorable);
+    memory->has_started_last_upload = true;
+    memory->is_last_upload_due = world->jobs.start(world->self, &volume_job, arguments, LAST_UPLOAD_MS, &err);
+    if (!memory->is_last_upload_due)
+        warn_of_lost_changes(memory, &err);
+}
+
 /* --- snapshots --- */
 /* Authentication needs the user root, and disabling it raises the revision, so the second request is rare. */
 static void read_auth(struct shipping_memory *memory, const struct iteration *iteration)
@@ -350,9 +414,8 @@ static void observe(struct shipping_memory *memory, const struct iteration *iter
                           ? cluster_view_revision(&usher->view, iteration->cluster)
                           : 0;
     facts->is_fit = iteration->membership == MEMBERSHIP_VOTER && iteration_without_quorum_ms(iteration) < ELECTION_MS &&
-                    iteration->own.port_accepts != TRI_NO && !iteration->is_corrupt && !iteration->is_stopping &&
-                    iteration->asked == LEAVE_NOT_ASKED && !iteration->state.other_cluster_is_recorded &&
-                    !set_record_replaced(&usher->record, iteration->cluster);
+                    iteration->own.port_accepts != TRI_NO && is_data_sound(iteration) && !iteration->is_stopping &&
+                    iteration->asked == LEAVE_NOT_ASKED;
     facts->is_pausing = now_ms < memory->retry_at_ms;
 }
 
@@ -403,7 +466,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     if (facts->shipper.is_running)
         poll_shipper(memory, iteration, now_ms);
     follow_snapshots(memory, iteration, now_ms);
-    if (iteration_has_member_list(iteration) && iteration->asked == LEAVE_NOT_ASKED)
+    if (iteration_has_member_list(iteration) &&
+        (iteration->asked == LEAVE_NOT_ASKED || iteration->own.port_accepts == TRI_NO))
         ask_others(memory, iteration, now_ms);
     else if (!facts->is_fit)
         memory->others.count = 0;
@@ -414,6 +478,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     facts->vacant_ms = now_ms - memory->occupied_at_ms;
     facts->is_pausing = now_ms < memory->retry_at_ms;
     act(memory, iteration, now_ms);
+    upload_last_changes(memory, iteration, now_ms);
     report_gap(memory, iteration);
     iteration_request_snapshot(iteration, wants_snapshot(memory, iteration, now_ms));
     save(memory, iteration);
@@ -425,6 +490,7 @@ static void report(const void *own, struct report *out)
     const struct shipping_memory *memory = own;
 
     out->status.changes = memory->status;
+    out->has_work_before_exit = memory->is_last_upload_due;
     out->shipping_warning = &memory->warning;
 }
 

@@ -218,12 +218,22 @@ static bool waits_for_etcd(const struct settings *settings)
     return settings->in_kubernetes || (settings->leave != LEAVE_ASKED && settings->leave != LEAVE_NEVER);
 }
 
+/* The leave may have used up its own time limit. The kubelet ends this wait if the grace period does. */
+static bool is_finishing(const struct sidecar *sidecar, int64_t now_ms)
+{
+    const struct iteration *iteration = &sidecar->iteration;
+
+    return sidecar->report.has_work_before_exit && iteration->own.port_accepts == TRI_NO &&
+           (now_ms - iteration->stopping_since_ms < FINISH_LIMIT_MS ||
+            now_ms - iteration->port_accepted_at_ms < FINISH_LIMIT_MS);
+}
+
 static bool may_exit(const struct sidecar *sidecar, bool is_answered)
 {
     const struct usher *usher = &sidecar->usher;
     int64_t now_ms = world_now_ms(usher->world);
 
-    if (!sidecar->iteration.is_stopping)
+    if (!sidecar->iteration.is_stopping || is_finishing(sidecar, now_ms))
         return false;
     if (grace_stop_is_over(&sidecar->iteration, now_ms))
         return true;
@@ -291,7 +301,7 @@ enum usher_exit sidecar_run(struct sidecar *sidecar, struct usher_error *err)
         publish(sidecar);
         if (may_exit(sidecar, is_answered))
             return USHER_EXIT_DONE;
-        if (sidecar->iteration.asked != LEAVE_NOT_ASKED)
+        if (sidecar->iteration.asked != LEAVE_NOT_ASKED || sidecar->iteration.is_stopping)
             iteration_again_in(&sidecar->iteration, ITERATION_LEAVING_MS);
         wait_for_iteration(sidecar);
     }

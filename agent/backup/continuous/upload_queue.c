@@ -43,6 +43,18 @@ static void await_change(struct upload_queue *queue, struct deadline by)
     (void)pthread_cond_timedwait(&queue->changed, &queue->lock, &at);
 }
 
+bool segment_upload(struct store *store, struct cluster_id cluster, const struct segment_file *file,
+                    const struct store_limits *limits, struct usher_error *err)
+{
+    char folder[SEGMENT_NAME_BYTES], text[SEGMENT_NAME_BYTES];
+    struct segment_name name = file->name;
+
+    name.is_encrypted = strstr(store_object_suffix(store), ".age") != NULL;
+    segment_folder_write(cluster, folder);
+    segment_name_write(&name, text);
+    return store_object_write(store, folder, text, file->fd, file->bytes, limits, err);
+}
+
 /* --- the thread --- */
 static bool is_closing(void *self) { return atomic_load(&((struct upload_queue *)self)->is_closing); }
 
@@ -50,14 +62,10 @@ static bool upload_once(struct upload_queue *queue, struct segment_file file, st
 {
     const struct store_limits limits = {
         .deadline = deadline_in_ms(SHIPPING_UPLOAD_MS), .is_over = is_closing, .self = queue};
-    char folder[SEGMENT_NAME_BYTES], name[SEGMENT_NAME_BYTES];
 
     if (queue->store == NULL && !store_open(queue->settings->operands[0], queue->settings, environ, &queue->store, err))
         return false;
-    file.name.is_encrypted = strstr(store_object_suffix(queue->store), ".age") != NULL;
-    segment_folder_write(queue->cluster, folder);
-    segment_name_write(&file.name, name);
-    if (store_object_write(queue->store, folder, name, file.fd, file.bytes, &limits, err))
+    if (segment_upload(queue->store, queue->cluster, &file, &limits, err))
         return true;
     store_close(queue->store);
     queue->store = NULL;

@@ -3,8 +3,11 @@
 #pragma once
 
 #include "segment.h"
-#include "usher/settings/settings.h"
-#include "usher/util/deadline.h"
+#include "usher/backup/store/store.h"
+
+/* Uploads one segment, without a queue. */
+USHER_MUST_CHECK bool segment_upload(struct store *store, struct cluster_id cluster, const struct segment_file *file,
+                                     const struct store_limits *limits, struct usher_error *err);
 
 /* Each is an open file. At 1,000 writes a second, they cover 21 minutes. */
 enum { UPLOAD_QUEUE_MAX = 256 };

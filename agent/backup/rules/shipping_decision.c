@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "usher/cluster/etcd_timing.h"
+
 enum {
     SLOW_UPLOAD_MS = 5000, /* a healthy store takes less; a slower one only causes a second shipper */
     LATE_MS = 60 * 1000,   /* an operator's patience: a handover takes a few SHIPPING_TURN_MS */
@@ -9,6 +11,8 @@ enum {
     GAP_PAUSE_INTERVALS = 6,
     AUTH_PAUSE_INTERVALS = 30,
     PAUSE_MAX_MS = 5 * 60 * 1000, /* an operator's patience */
+    /* From etcd's exit to the sidecar's SIGTERM. etcd's own shutdown takes up to two request timeouts before that. */
+    SIGNAL_DELAY_MS = 45 * 1000,
 };
 
 static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
@@ -156,6 +160,17 @@ bool shipping_wants_snapshot(const struct shipping_facts *facts, struct auth_sta
         return has_paused(since_ours_ms, GAP_PAUSE_INTERVALS * facts->every_ms);
     return auth.revision > INITIAL_AUTH_REVISION && is_later(auth, facts->progress.auth) &&
            has_paused(since_any_ms, AUTH_PAUSE_INTERVALS * facts->every_ms);
+}
+
+/* The upload counts as a write of this cluster now. After an outage, that would turn its recovered successor into a
+ * copy. Another member that is still shipping will do the same when it stops. */
+bool shipping_needs_volume(const struct shipping_facts *facts, const struct stop_facts *stop)
+{
+    int64_t stop_ms = 2 * etcd_request_timeout_ms(stop->election_timeout_ms) + SIGNAL_DELAY_MS;
+
+    return stop->is_etcd_down && stop->is_data_sound && stop->since_quorum_ms >= 0 && stop->since_quorum_ms < stop_ms &&
+           facts->progress.restorable > 0 && !facts->progress.has_diverged &&
+           !member_id_is_known(shipping_other_shipper(facts->others));
 }
 
 int64_t shipping_lag_update(struct shipping_lag *lag, const struct shipping_facts *facts, int64_t now_ms)

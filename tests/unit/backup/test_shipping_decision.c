@@ -56,10 +56,10 @@ static void merging_never_passes_over_a_gap(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct shipping_progress known = {rows[i].known[0], rows[i].known[1], rows[i].known[2], {0, false}, false};
+        struct shipping_progress known = {rows[i].known[0], rows[i].known[1], .restorable = rows[i].known[2]};
 
-        shipping_merge(&known, &(struct shipping_progress){
-                                   rows[i].added[0], rows[i].added[1], rows[i].added[2], {0, false}, false});
+        shipping_merge(&known,
+                       &(struct shipping_progress){rows[i].added[0], rows[i].added[1], .restorable = rows[i].added[2]});
         if (known.from != rows[i].merged[0] || known.shipped != rows[i].merged[1] ||
             known.restorable != rows[i].merged[2])
             fail_msg("%s: %d, %d, %d", rows[i].name, (int)known.from, (int)known.shipped, (int)known.restorable);

@@ -94,6 +94,17 @@ struct shipping_decision shipping_decide(const struct shipping_facts *facts);
 bool shipping_wants_snapshot(const struct shipping_facts *facts, struct auth_state auth, int64_t since_ours_ms,
                              int64_t since_any_ms);
 
+/* --- the changes that a watch cannot deliver, because etcd has stopped --- */
+struct stop_facts {
+    bool is_etcd_down;           /* its client port is closed */
+    bool is_data_sound;          /* it is not corrupt, and its cluster was not replaced */
+    int64_t since_quorum_ms;     /* since our etcd last served a linearizable read; -1 = it never did */
+    int64_t election_timeout_ms; /* 0 = unknown */
+};
+
+/* Whether a sidecar that stops now first uploads the changes after progress.restorable from its volume. */
+bool shipping_needs_volume(const struct shipping_facts *facts, const struct stop_facts *stop);
+
 /* --- a backup that is ahead of its cluster --- */
 /* A backed-up revision that the cluster has not shown in `polls` polls. Starts zeroed. */
 struct shipping_lead {

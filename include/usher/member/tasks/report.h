@@ -6,6 +6,9 @@
 #include "usher/util/message.h"
 
 enum { MEMBERS_SURVEY_EVERY_MS = 30 * 1000 };
+/* The longest that `has_work_before_exit` delays the sidecar's exit, after both its stop signal and the closing of
+ * etcd's client port. */
+enum { FINISH_LIMIT_MS = 20 * 1000 };
 
 struct report {
     struct task_status status; /* published as it is; sidecar/publish.c evaluates the other fields */
@@ -32,6 +35,8 @@ struct report {
     bool may_have_inherited_alarms; /* inherited_alarms_task.c: our member bootstrapped, and must not be ready yet */
     const struct member_disks *other_disks; /* disk_task.c: as their agents report them; NULL = none */
     enum reason leave;                      /* leave.c: reason of the last leave decision */
+
+    bool has_work_before_exit; /* shipping_task.c: changes on the volume may not be uploaded yet */
 
     /* -- warnings, borrowed from the tasks: each is empty or NULL unless its condition holds -- */
     const struct message *other_cluster_warning, *disk_warning, *auth_warning, *users_warning;
