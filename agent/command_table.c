@@ -217,7 +217,7 @@ const struct command command_table[] = {
                  "# Write the keys of revision 4710 to a new snapshot, without a cluster\n"
                  "etcd-usher snapshot s3://backups/prod --to-revision=4710 --write=before.db",
      .settings = SETTINGS_FOR_SNAPSHOT,
-     .flags = "check list write to-revision to-time from-volume scheduled snapshot-keep output"},
+     .flags = "check list write to-revision to-time from-volume scheduled snapshot-keep snapshot-keep-for output"},
     {.name = "changes",
      .run = command_admin,
      .admin = &admin_changes_ops,

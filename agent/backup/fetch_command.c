@@ -39,6 +39,18 @@ static void print_outcome(const struct timeline_result *result, const char *rese
                 result->revision, result->base, result->segment_count);
 }
 
+/* The parent's clock may be ahead, and its existing files must not count as written after the restore. */
+static bool save_origin(const char *path, const struct timeline_result *result, struct usher_error *err)
+{
+    int64_t now_s = (int64_t)time(NULL);
+    const struct cluster_origin origin = {.source = result->cluster,
+                                          .restored_at_s = result->last_write_s > now_s ? result->last_write_s : now_s};
+    char data_dir[PATH_MAX];
+
+    text_file_directory_of(path, data_dir, sizeof data_dir);
+    return origin_file_write(data_dir, (struct cluster_id){0}, &origin, err);
+}
+
 /* The file gets its name last, so that the agent never reads one whose password is half reset. */
 static bool fetch(const struct settings *settings, struct store *store, struct usher_error *err)
 {

@@ -76,7 +76,17 @@ static uint64_t our_server(const struct iteration *iteration)
 
 static bool is_at_our_destination(const struct iteration *iteration, const struct taken_snapshot *snapshot)
 {
-    return schedule_is_stored_in(snapshot, iteration->usher->settings->snapshot_to);
+    return schedule_is_stored_in(snapshot, iteration->usher->settings->snapshot_to) &&
+           location_server_may_equal(snapshot->server, our_server(iteration));
+}
+
+static bool is_scheduled(const struct snapshot_memory *memory, const struct settings *settings)
+{
+    int64_t now_s = (int64_t)time(NULL);
+
+    return settings->has_snapshot_at
+               ? schedule_is_due_at(&memory->last, settings->snapshot_every_ms, settings->snapshot_at_minute, now_s)
+               : schedule_is_due(&memory->last, settings->snapshot_every_ms, now_s);
 }
 
 static void learn(struct snapshot_memory *memory, const struct iteration *iteration,
@@ -307,7 +317,7 @@ static void note_obstacle(struct snapshot_memory *memory, const struct iteration
                                       memory->failures, now_ms - memory->failed_at_ms))
         return;
     ask_others(memory, iteration);
-    if (!schedule_is_due(&memory->last, usher->settings->snapshot_every_ms, (int64_t)time(NULL)))
+    if (!is_scheduled(memory, usher->settings))
         return;
     message_set_reason(&cause, find_obstacle(iteration));
     if (!iteration->is_corrupt && usher->view.endpoints[0].problem[0] != '\0')
@@ -318,10 +328,12 @@ static void note_obstacle(struct snapshot_memory *memory, const struct iteration
 /* Returns true if a snapshot is due according to what is already known. Makes no requests. */
 static bool is_due(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
-    int64_t every_ms = iteration->usher->settings->snapshot_every_ms, now_s = (int64_t)time(NULL);
+    int64_t every_ms = iteration->usher->settings->snapshot_every_ms;
+    int64_t lost_at_s = iteration_last_status(iteration)->location.lost_snapshot_at_s;
     bool was_due = memory->is_due;
 
-    memory->is_due = memory->is_requested || schedule_is_due(&memory->last, every_ms, now_s);
+    memory->is_lost = lost_at_s != 0 && lost_at_s == memory->last.at_s;
+    memory->is_due = memory->is_requested || memory->is_lost || is_scheduled(memory, iteration->usher->settings);
     if (memory->is_due && !was_due) {
         memory->due_since_ms = now_ms;
         memory->again_at_ms = 0;

@@ -361,8 +361,8 @@ static bool uses_record(enum settings_command command, const struct settings *se
     if (is_snapshot && (settings->only_checks || settings->only_lists ||
                         (strncmp(target, "s3:", 3) != 0 && strncmp(target, "file:", 5) != 0)))
         return false;
-    if (is_snapshot && settings->snapshot_keep > 0 && !settings->from_volume) /* retention needs it */
-        return true;
+    if (is_snapshot && (settings->snapshot_keep > 0 || settings->snapshot_keep_for_ms > 0) && !settings->from_volume)
+        return true;                                                                        /* retention needs it */
     if (command == SETTINGS_FOR_UNDELETE && strncmp(settings->set_record, "file:", 5) == 0) /* to choose a backup */
         return true;
     snprintf(token, sizeof token, "%s/token", settings->service_account_dir);

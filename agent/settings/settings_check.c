@@ -72,10 +72,17 @@ static void check_name(const struct settings *settings, struct usher_error *prob
 static void check_schedule(const struct settings *settings, const struct settings_given *given,
                            struct usher_error *problems)
 {
+    const int64_t day_ms = (int64_t)DAY_MINUTES * 60 * 1000;
+
     if (settings->snapshot_every_ms > 0 && settings->snapshot_to[0] == '\0')
         settings_problem(problems, "--snapshot-every needs --snapshot-to, the backup location");
     if (!given->snapshot_every && settings->snapshot_to[0] != '\0')
         settings_problem(problems, "--snapshot-to needs --snapshot-every: without it no snapshot is ever taken");
+    if (settings->has_snapshot_at && settings->snapshot_every_ms > 0 && day_ms % settings->snapshot_every_ms != 0 &&
+        settings->snapshot_every_ms % day_ms != 0)
+        settings_problem(problems,
+                         "--snapshot-at needs a --snapshot-every that divides a day, such as 6h, or that is a "
+                         "number of days");
 }
 
 static void check_remove_member(const struct settings *settings, struct usher_error *problems)

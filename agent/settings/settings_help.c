@@ -119,6 +119,7 @@ static const struct flag_help {
 
     {NULL, "backup and maintenance flags"},
     {"snapshot-every", "interval between scheduled snapshots; one member's agent takes each (default: off)"},
+    {"snapshot-at", "time of day, in UTC, at which an interval of --snapshot-every starts"},
     {"snapshot-to", "backup location of scheduled snapshots: s3://BUCKET/PREFIX or file:DIR"},
     {"snapshot-changes", "continuous backup: upload all changes to --snapshot-to at this interval (default: off)"},
     {"snapshot-compress", "compress new snapshots in a backup location with gzip"},
@@ -127,6 +128,8 @@ static const struct flag_help {
     {"snapshot-keep",
      "in file:DIR, keep only the newest N snapshots of this cluster and of those that it replaced in a restore; 0 "
      "keeps all"},
+    {"snapshot-keep-for",
+     "keep every revision of this period, such as 30d, and delete older backups, also in a bucket"},
     {"defrag-at",
      "off | daily window in UTC, such as 02:00-05:00, in which fragmented databases are defragmented; a NOSPACE alarm "
      "does not wait for the window"},

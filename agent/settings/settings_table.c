@@ -114,6 +114,29 @@ static int read_minute(const char **at)
                : -1;
 }
 
+static bool set_snapshot_at(struct settings *settings, const char *text, struct usher_error *err)
+{
+    const char *at = text;
+    int minute = is_off(text) ? 0 : read_minute(&at);
+
+    if (!is_off(text) && (minute < 0 || minute >= DAY_MINUTES || *at != '\0'))
+        return usher_error_set(err, "off, or a time of day in UTC, such as 02:30");
+    settings->has_snapshot_at = !is_off(text);
+    settings->snapshot_at_minute = minute;
+    return true;
+}
+
+/* A bare number would be taken for seconds, and "7m" may be meant as months. Either would delete almost everything. */
+static bool set_snapshot_keep_for(struct settings *settings, const char *text, struct usher_error *err)
+{
+    int64_t keep_ms = 0;
+
+    if (!is_off(text) && (!duration_parse(text, &keep_ms, NULL) || keep_ms < 60 * 60 * 1000))
+        return usher_error_set(err, "off, or a duration from 1h to ten years, such as 30d");
+    settings->snapshot_keep_for_ms = keep_ms;
+    return true;
+}
+
 static bool set_defrag_at(struct settings *settings, const char *text, struct usher_error *err)
 {
     const char *at = text;
@@ -372,6 +395,7 @@ const struct setting settings_table[] = {
     {"log-level", {NULL}, ENUM(log_level, log_levels), "info", "LEVEL", FOR_ALL},
     {"output", {NULL}, ENUM(output, output_formats), NULL, "FORMAT", FOR_REPORT},
     {"snapshot-every", {NULL}, CUSTOM(set_snapshot_every), NULL, "DURATION", FOR_SIDECAR | FOR_SNAPSHOT},
+    {"snapshot-at", {NULL}, CUSTOM(set_snapshot_at), "off", "HH:MM", FOR_SIDECAR},
     {"snapshot-to", {NULL}, CUSTOM(set_snapshot_to), NULL, "LOCATION", FOR_SIDECAR | FOR_RESTORE | FOR_HISTORY},
     {"snapshot-changes", {NULL}, CUSTOM(set_snapshot_changes), NULL, "DURATION", FOR_SIDECAR | FOR_SNAPSHOT | FOR_SHIP},
     {"snapshot-compress", {NULL}, SWITCH(encoding.compresses), "false", NULL, FOR_SIDECAR | FOR_SNAPSHOT | FOR_SHIP},
@@ -383,6 +407,7 @@ const struct setting settings_table[] = {
      FOR_SIDECAR | FOR_SNAPSHOT | FOR_SHIP | FOR_VOLUME_JOB},
     {"decryption-key", {NULL}, TEXT(encoding.key_file), NULL, "FILE", FOR_STORE},
     {"snapshot-keep", {NULL}, NUMBER(snapshot_keep, 1000000), "0", "N", FOR_SIDECAR | FOR_SNAPSHOT},
+    {"snapshot-keep-for", {NULL}, CUSTOM(set_snapshot_keep_for), "off", "DURATION", FOR_SIDECAR | FOR_SNAPSHOT},
     {"defrag-at", {NULL}, CUSTOM(set_defrag_at), "off", "WINDOW", FOR_SIDECAR},
     {"s3-endpoint", {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, TRIMMED(s3.endpoint), NULL, "URL", FOR_STORE},
     {"s3-region", {"AWS_REGION", "AWS_DEFAULT_REGION"}, TRIMMED(s3.region), NULL, "NAME", FOR_STORE},

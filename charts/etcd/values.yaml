@@ -510,10 +510,14 @@ metrics:
 snapshots:
   # Backup interval, such as 1h, or off. Empty: 6h if `to` is set
   every: ""
+  # Time of day, in UTC, at which an interval starts, such as "02:30". Empty: an interval starts with the last snapshot
+  at: ""
   # Backup location: s3://BUCKET/PREFIX, or file:/DIR with `existingClaim`
   to: ""
-  # Number of snapshots to keep in file:/DIR. Empty: all. For a bucket, use lifecycle rules instead
+  # Number of snapshots to keep in file:/DIR. Empty: all. For a bucket, use `keepFor` or a lifecycle rule
   keep: null
+  # Keep every revision of this period, such as 30d, and delete older backups. A bucket needs the permissions to list and delete. Empty: off
+  keepFor: ""
   # Continuous backup: upload all changes to `to` at this interval, from 1s to 1h, such as 10s. Needs scheduled snapshots. Empty: off
   changes: ""
   # Compress new snapshots with gzip

@@ -42,3 +42,17 @@ def test_only_the_agent_mounts_the_private_key_and_it_is_optional(kubernetes, ag
 def test_refusals_never_quote_a_key(values, expected):
     message = charts.refusal(*BUCKET, "--set", values)
     assert expected in message and PRIVATE_KEY[-20:] not in message
+
+
+def test_the_time_of_day_and_the_retention_period_reach_the_sidecar():
+    sidecar = charts.containers_of(charts.pod_of(charts.objects(*BUCKET, "--set", "snapshots.every=1d,snapshots.at=02:30,snapshots.keepFor=30d")))["usher"]
+    env = charts.env_of(sidecar)
+    assert (env["USHER_SNAPSHOT_AT"], env["USHER_SNAPSHOT_KEEP_FOR"]) == ("02:30", f"{30 * 86400}s")
+    assert {name for name in env if name.startswith("USHER_")} <= charts.help_flags("init") | charts.help_flags("sidecar")
+
+
+@pytest.mark.parametrize("values, expected", [
+    ("snapshots.at=2:30am", "a time of day in UTC"), ("snapshots.at=24:00", "a time of day in UTC"), ("snapshots.at=02:30,snapshots.every=7h", "divides a day"),
+    ("snapshots.keepFor=7m", "from 1h to ten years"), ("snapshots.keepFor=1w", "from 1h to ten years")])
+def test_a_schedule_that_the_agent_would_refuse_is_not_installed(values, expected):
+    assert expected in charts.refusal(*BUCKET, "--set", values)

@@ -291,6 +291,7 @@ def test_every_setting_of_the_library_reaches_the_agent(rendered):
     others |= {"USHER_S3_IDENTITY"}  # it excludes the Secret of `everything`; see test_backup_identity.py
     others |= {"USHER_USERS_FILE"}  # test_applications.py
     others |= {"USHER_SNAPSHOT_CHANGES", "USHER_SNAPSHOT_COMPRESS", "USHER_SNAPSHOT_RECIPIENTS", "USHER_DECRYPTION_KEY"}  # test_backup_encryption.py
+    others |= {"USHER_SNAPSHOT_AT", "USHER_SNAPSHOT_KEEP_FOR"}  # likewise
     assert charts.help_flags("init") | charts.help_flags("sidecar") == used | others | {"USHER_DEFRAG_AT"}  # rendered as USHER_SHRINK_AT
     assert not used & others
 

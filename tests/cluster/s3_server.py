@@ -16,7 +16,9 @@ import urllib.parse
 from xml.sax.saxutils import escape
 
 KEY, WRITER = ("AKIAREADER", "secret/of+the+reader"), ("AKIAWRITER", "secret/of+the+writer")
+OWNER = ("AKIAOWNER", "secret/of+the+owner")
 RIGHTS = {KEY[0]: {"PutObject", "AbortMultipartUpload", "GetObject", "ListBucket"}, WRITER[0]: {"PutObject", "AbortMultipartUpload"}}
+RIGHTS[OWNER[0]] = RIGHTS[KEY[0]] | {"DeleteObject"}
 MOST_SKEW_S = 15 * 60
 
 
@@ -46,7 +48,7 @@ class S3Server:
 
     def __init__(self, address, port=0, buckets=("backups",), certificate=None):
         self.objects = {bucket: {} for bucket in buckets}
-        self.uploads, self.requests, self.secrets = {}, [], dict((KEY, WRITER))
+        self.uploads, self.requests, self.secrets = {}, [], dict((KEY, WRITER, OWNER))
         self.clock_s, self.region, self.page, self.knows_conditions, self.locks = 0, "us-east-1", 1000, True, False
         self.refuse = self.room = self.stall_after = self.cut_after = self.bytes_a_second = None
         self.faults, self.buffers, self.domain, self.encryption, self.list_version, self.modified = [], False, None, None, 2, {}
@@ -315,8 +317,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.s3.stand_still()
         self.close_connection = True
 
-    def delete(self, _bucket, _name, query):
-        del self.s3.uploads[query["uploadId"]]
+    def delete(self, bucket, name, query):
+        if "uploadId" in query:
+            del self.s3.uploads[query["uploadId"]]
+        else:
+            self.s3.objects[bucket].pop(name, None)
         self.answer(204)
 
     def do_PUT(self):

@@ -23,6 +23,14 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
     return !is_credible(last, every_ms, now_s) || (now_s - last->at_s) * 1000 >= every_ms;
 }
 
+bool schedule_is_due_at(const struct taken_snapshot *last, int64_t every_ms, int minute, int64_t now_s)
+{
+    int64_t start_s = (int64_t)minute * 60;
+
+    return !is_credible(last, every_ms, now_s) ||
+           (now_s - start_s) * 1000 / every_ms > (last->at_s - start_s) * 1000 / every_ms;
+}
+
 /* A generated name ends with "-", 16 hexadecimal digits, ".db" and the suffixes of its encoding. */
 struct cluster_id schedule_cluster_in_name(const char *location)
 {

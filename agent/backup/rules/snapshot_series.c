@@ -198,6 +198,18 @@ static bool is_in_window(const struct snapshot_retention *retention, const struc
            seconds_of(retention->verified.time) - seconds_of(name->time) < window_s;
 }
 
+/* The period's first revisions need the last snapshot before it. */
+static bool is_in_period(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
+                         size_t at)
+{
+    int64_t start_s = seconds_of(retention->verified.time) - retention->keep_for_s;
+
+    for (size_t i = at + 1; retention->keep_for_s > 0 && i < count && seconds_of(names[i].time) < start_s; i++)
+        if (supersedes(retention, &names[i], &names[at]))
+            return false;
+    return retention->keep_for_s > 0;
+}
+
 static bool has_aged_out(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
                          size_t at, const struct held *held)
 {
@@ -206,7 +218,7 @@ static bool has_aged_out(const struct snapshot_retention *retention, const struc
     /* Keep any snapshot that is later than the verified one, or that holds more of its cluster's writes. */
     if (snapshot_name_compare(&names[at], &retention->verified) >= 0 ||
         !supersedes(retention, &retention->verified, &names[at]) || is_in_grace(retention, &names[at]) ||
-        is_in_window(retention, &names[at]))
+        is_in_window(retention, &names[at]) || is_in_period(retention, names, count, at))
         return false;
     for (size_t i = 0; i < held->count; i++) {
         if (held->at[i] == at)
@@ -228,7 +240,7 @@ void snapshot_retention_decide(const struct snapshot_retention *retention, const
         has_verified |=
             is_current(retention, names[i].cluster) && snapshot_name_compare(&names[i], &retention->verified) == 0;
     for (size_t i = 0; i < count; i++)
-        out_deletes[i] = has_verified && retention->keep > 0 &&
+        out_deletes[i] = has_verified && (retention->keep > 0 || retention->keep_for_s > 0) &&
                          (is_current(retention, names[i].cluster) || was_replaced(retention, names[i].cluster)) &&
                          has_aged_out(retention, names, count, i, &held);
 }

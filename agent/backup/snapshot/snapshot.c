@@ -22,6 +22,7 @@
 #include "usher/volume/wal_header.h"
 
 enum { ELECTION_MS = 10 * 1000, REQUEST_MS = 2000, SCHEDULED_WAIT_MS = 20 * 1000 };
+enum { PRUNE_LEAST_MS = 60 * 1000, PRUNE_SHARE = 16 };
 
 struct copy {
     struct admin_command *admin;
@@ -299,16 +300,32 @@ static bool has_diverged(const struct copy *copy)
            progress.has_diverged;
 }
 
+/* A year of segments takes a day to delete, and the sidecar learns of the snapshot only when its job ends. The next
+ * snapshot continues. */
+static struct store_limits retention_limits(const struct copy *copy)
+{
+    const struct settings *settings = copy->admin->settings;
+    struct store_limits limits = copy->target.limits;
+
+    if (settings->is_scheduled)
+        limits.deadline = deadline_earlier(limits.deadline,
+                                           deadline_in_ms(PRUNE_LEAST_MS + settings->snapshot_every_ms / PRUNE_SHARE));
+    return limits;
+}
+
 /* The new snapshot is stored, so a failure here is only a warning. */
 static void apply_retention(const struct copy *copy)
 {
     struct usher *usher = &copy->admin->usher;
-    struct snapshot_retention retention = {
-        .keep = usher->settings->snapshot_keep, .verified = copy->target.name, .record = &usher->record};
+    struct snapshot_retention retention = {.keep = usher->settings->snapshot_keep,
+                                           .keep_for_s = usher->settings->snapshot_keep_for_ms / 1000,
+                                           .verified = copy->target.name,
+                                           .record = &usher->record};
+    const struct store_limits limits = retention_limits(copy);
     struct usher_error why;
 
-    if (retention.keep == 0 || !snapshot_target_is_series(&copy->target) || copy->unverified_cause != NULL ||
-        usher->settings->from_volume)
+    if ((retention.keep == 0 && retention.keep_for_s == 0) || !snapshot_target_is_series(&copy->target) ||
+        copy->unverified_cause != NULL || usher->settings->from_volume)
         return;
     if (has_diverged(copy)) {
         admin_print(copy->admin, "warning: nothing is deleted, because the location has writes that the cluster lost");
@@ -322,8 +339,9 @@ static void apply_retention(const struct copy *copy)
         admin_print(copy->admin,
                     "warning: the set record cannot be read, so snapshots from before a restore are kept: %s",
                     usher->observed.record_problem.text);
-    if (!store_prune(copy->target.store, &retention, &why))
-        admin_print(copy->admin, "warning: %s", why.text);
+    if (!store_prune(copy->target.store, &retention, &limits, &why))
+        admin_print(copy->admin, "warning: not all old backups were deleted, and the next snapshot continues: %s",
+                    why.text);
 }
 
 static void print_result(const struct copy *copy)

@@ -208,9 +208,21 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- $problems = append $problems (printf "snapshots.every is %q: expected a duration such as 6h" $every) }}
 {{- end }}
 {{- $changes := include "etcd-usher.duration" $v.snapshots.changes | default "off" }}
-{{- $changesSeconds := mul (regexFind "^[0-9]+" $changes | atoi) (get (dict "s" 1 "m" 60 "h" 3600) (regexReplaceAll "^[0-9]+" $changes "") | default 0) }}
+{{- $changesSeconds := include "etcd.seconds" $changes | atoi }}
 {{- if and (ne $changes "off") (or (lt $changesSeconds 1) (gt $changesSeconds 3600)) }}
 {{- $problems = append $problems (printf "snapshots.changes is %q: expected a duration from 1s to 1h, such as 10s" $changes) }}
+{{- end }}
+{{- $at := include "etcd-usher.duration" $v.snapshots.at | default "off" }}
+{{- $everySeconds := include "etcd.seconds" ($every | default "6h") | atoi }}
+{{- if not (regexMatch "^(off|([01]?[0-9]|2[0-3]):[0-5][0-9])$" $at) }}
+{{- $problems = append $problems (printf "snapshots.at is %q: expected a time of day in UTC, in quotes, such as \"02:30\"" $at) }}
+{{- else if and (ne $at "off") $everySeconds (mod 86400 (max $everySeconds 1)) (mod $everySeconds 86400) }}
+{{- $problems = append $problems "snapshots.at needs a snapshots.every that divides a day, such as 6h, or that is a number of days" }}
+{{- end }}
+{{- $keepFor := include "etcd-usher.duration" $v.snapshots.keepFor | default "off" }}
+{{- $keepSeconds := include "etcd.seconds" $keepFor | atoi }}
+{{- if and (ne $keepFor "off") (or (lt $keepSeconds 3600) (gt $keepSeconds 315360000)) }}
+{{- $problems = append $problems (printf "snapshots.keepFor is %q: expected a duration from 1h to ten years, such as 30d" $keepFor) }}
 {{- end }}
 {{- if not (regexMatch "^(|s3://[^/]+(/.*)?|file:/.+)$" $to) }}
 {{- $problems = append $problems (printf "snapshots.to is %q: expected s3://BUCKET/PREFIX or file:/DIR" $to) }}

@@ -371,6 +371,8 @@ bootstrap: {{ ternary "record" "never" (empty .Values.join.endpoints) }}
 snapshotEvery: {{ include "etcd-usher.duration" .Values.snapshots.every | default (ternary "" "6h" (empty .Values.snapshots.to)) | quote }}
 snapshotTo: {{ .Values.snapshots.to | quote }}
 snapshotKeep: {{ .Values.snapshots.keep | toJson }}
+snapshotKeepFor: {{ include "etcd-usher.duration" .Values.snapshots.keepFor | quote }}
+snapshotAt: {{ include "etcd-usher.duration" .Values.snapshots.at | quote }}
 snapshotChanges: {{ include "etcd-usher.duration" .Values.snapshots.changes | quote }}
 snapshotCompress: {{ .Values.snapshots.compress | default false }}
 snapshotRecipients: {{ .Values.snapshots.recipients | default list | toJson }}
@@ -424,4 +426,9 @@ remoteTls:
 remoteUser: {{ .Values.join.user | default .Values.auth.user | quote }}
 remotePasswordFile: /etc/etcd/join/auth/{{ .Values.join.passwordSecretKey }}
 {{- end }}
+{{- end }}
+
+{{- /* The seconds of a duration as "etcd-usher.duration" prints it; 0 for any other text. */}}
+{{- define "etcd.seconds" -}}
+{{ mul (regexFind "^[0-9]+" . | atoi) (get (dict "s" 1 "m" 60 "h" 3600) (regexReplaceAll "^[0-9]+" . "") | default 0) }}
 {{- end }}

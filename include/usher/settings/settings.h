@@ -146,10 +146,13 @@ struct settings {
     size_t gone_count;
     char gone[MEMBERS_MAX][NAME_BYTES]; /* rescue --gone: names or hex IDs */
     unsigned snapshot_keep;             /* 0 = all */
-    int64_t snapshot_every_ms;          /* 0 = off */
-    struct day_span defrag_at;          /* both 0 = off */
-    char snapshot_to[PATH_BYTES];       /* backup location of scheduled snapshots, unparsed */
-    int64_t snapshot_changes_ms;        /* interval of the continuous backup; 0 = off */
+    int64_t snapshot_keep_for_ms;       /* 0 = off */
+    bool has_snapshot_at;
+    int snapshot_at_minute;       /* of the day, in UTC */
+    int64_t snapshot_every_ms;    /* 0 = off */
+    struct day_span defrag_at;    /* both 0 = off */
+    char snapshot_to[PATH_BYTES]; /* backup location of scheduled snapshots, unparsed */
+    int64_t snapshot_changes_ms;  /* interval of the continuous backup; 0 = off */
     struct encoding_settings encoding;
     struct history_settings history;
     char users_file[PATH_BYTES];

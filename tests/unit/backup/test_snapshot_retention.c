@@ -28,12 +28,12 @@ struct row {
 static struct set_record record;
 static bool is_space_short; /* initially true, which leaves only the hold of the last snapshot */
 
-static int64_t every_s;
+static int64_t every_s, keep_for_s;
 
 static int set_up(void **state)
 {
     (void)state;
-    every_s = 0;
+    every_s = keep_for_s = 0;
     is_space_short = true;
     record =
         (struct set_record){.state = RECORD_CLUSTER, .cluster = {'c'}, .replaced_count = 2, .replaced = {{'a'}, {'b'}}};
@@ -43,6 +43,7 @@ static int set_up(void **state)
 static void check_at(const struct row *row, uint64_t verified_time)
 {
     struct snapshot_retention retention = {.keep = row->keep,
+                                           .keep_for_s = keep_for_s,
                                            .verified = {FIRST_TIME + 90000, 1000, {'c'}, SNAPSHOT_PLAIN},
                                            .record = &record,
                                            .is_space_short = is_space_short,
@@ -234,7 +235,7 @@ static void of_equal_revisions_the_later_snapshot_is_offered(void **state)
     for (size_t i = 1; i < 5; i++)
         assert_true(snapshot_name_compare(&names[i - 1], &names[i]) < 0 &&
                     snapshot_name_compare(&names[i], &names[i - 1]) > 0);
-    assert_int_equal(snapshot_series_newest(names, 5, &newest, &other), SNAPSHOT_NEWEST_LACKS_WRITES);
+    assert_int_equal(snapshot_series_newest(names, 5, NULL, &newest, &other), SNAPSHOT_NEWEST_LACKS_WRITES);
     assert_true(newest == 4 && other == 3);
 }
 
@@ -279,6 +280,23 @@ static void an_empty_cluster_does_not_follow_another_clusters_backups(void **sta
     }
 }
 
+static void every_revision_of_the_period_is_kept(void **state)
+{
+    static const struct row rows[] = {
+        {"the last snapshot before the period stays", "ccccccC", {0}, 0, "xxx...."},
+        {"a snapshot at its start may have later revisions", "cccC", {0}, 0, "...."},
+        {"a count keeps more", "ccccccC", {0}, 5, "xx....."},
+        {"a count does not keep less", "ccccccC", {0}, 1, "xxx...."},
+        {"another cluster's snapshot is no base", "cczzccC", {0}, 0, "x......"},
+        {"a snapshot with a lower revision is no base", "ccccccC", {10, 20, 30, 5, 50, 60, 70}, 0, "xx....."},
+    };
+
+    (void)state;
+    keep_for_s = 2 * 60 * 60;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        check(&rows[i]);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -286,6 +304,7 @@ int main(void)
         cmocka_unit_test_setup(the_last_snapshot_of_a_replaced_cluster_is_held, set_up),
         cmocka_unit_test_setup(all_snapshots_from_before_a_restore_stay_for_a_day, set_up),
         cmocka_unit_test_setup(unscheduled_snapshots_do_not_shorten_the_history, set_up),
+        cmocka_unit_test_setup(every_revision_of_the_period_is_kept, set_up),
         cmocka_unit_test_setup(the_hold_expires_after_seven_days, set_up),
         cmocka_unit_test_setup(nothing_is_held_if_the_restore_had_all_writes, set_up),
         cmocka_unit_test_setup(an_empty_cluster_does_not_follow_another_clusters_backups, set_up),

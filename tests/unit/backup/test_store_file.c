@@ -136,11 +136,12 @@ static void only_this_clusters_snapshots_are_pruned(void **state)
     scratch_write(scratch_path("%s/before.db", (char *)*state), "x", 1);
     for (uint64_t i = 1; i <= 5; i++)
         assert_true(write_one(store, 20261231000000 + i, i == 2 ? 2 : 1, "keys", true));
-    assert_true(
-        store_prune(store, &(struct snapshot_retention){.verified = {20261231000005, 7, {1}, SNAPSHOT_PLAIN}}, &err));
+    assert_true(store_prune(store, &(struct snapshot_retention){.verified = {20261231000005, 7, {1}, SNAPSHOT_PLAIN}},
+                            &limits, &err));
     assert_int_equal(scratch_count(*state, ""), 6);
     assert_true(store_prune(
-        store, &(struct snapshot_retention){.keep = 2, .verified = {20261231000005, 7, {1}, SNAPSHOT_PLAIN}}, &err));
+        store, &(struct snapshot_retention){.keep = 2, .verified = {20261231000005, 7, {1}, SNAPSHOT_PLAIN}}, &limits,
+        &err));
     assert_int_equal(scratch_count(*state, ""), 4);
     assert_true(scratch_exists(scratch_path("%s/before.db", (char *)*state)));
     assert_true(scratch_exists(scratch_path("%s/etcd-20261231T000002Z-7-0000000000000002.db", (char *)*state)));
@@ -200,14 +201,14 @@ static void segments_are_pruned_with_their_snapshots(void **state)
     add_snapshot(state, (struct snapshot_name){20261202000000, 15, {1}, SNAPSHOT_GZIP});
     add_snapshot(state, (struct snapshot_name){20261203000000, 30, {1}, SNAPSHOT_AGE});
     /* The restore gave up the revisions 26 to 40, so their snapshot is held, in place of an older one of cluster 1. */
-    assert_true(store_prune(store, &retention, &err));
+    assert_true(store_prune(store, &retention, &limits, &err));
     assert_int_equal(scratch_count(*state, "etcd-"), 3);
     assert_int_equal(scratch_count(folder_of(state, 1), ""), 3);
     assert_int_equal(scratch_count(folder_of(state, 2), ""), 2);
 
     retention.verified = (struct snapshot_name){20261210000000, 40, {1}, SNAPSHOT_PLAIN};
     add_snapshot(state, retention.verified);
-    assert_true(store_prune(store, &retention, &err));
+    assert_true(store_prune(store, &retention, &limits, &err));
     assert_int_equal(scratch_count(folder_of(state, 1), ""), 3);
     assert_false(scratch_exists(folder_of(state, 2)));
     assert_int_equal(scratch_count(folder_of(state, 3), ""), 4);

@@ -86,6 +86,8 @@ static const struct row {
     TEXT_ROW("restore-from", NULL, "file:/backup.db", restore_from),
     INT_ROW("restore-bump", NULL, "0", restore_bump, 0),
     INT_ROW("snapshot-keep", NULL, "7", snapshot_keep, 7),
+    LONG_ROW("snapshot-keep-for", NULL, "30d", snapshot_keep_for_ms, 2592000000),
+    INT_ROW("snapshot-at", NULL, "02:30", snapshot_at_minute, 150),
     LONG_ROW("timeout", NULL, "3m", timeout_ms, 180000),
     INT_ROW("log-format", NULL, "text", log_format, LOG_FORMAT_TEXT),
     INT_ROW("log-level", NULL, "debug", log_level, LOG_LEVEL_DEBUG),

@@ -45,7 +45,7 @@ struct s3 {
     size_t part_bytes;     /* S3_PART_BYTES */
     int64_t backoff_ms;    /* S3_BACKOFF_MS */
     long status;           /* HTTP status of the last request of s3_execute() or s3_read(); 0 = no response */
-    CURLM *downloads;      /* keeps the connection of s3_read() open; NULL before the first */
+    CURLM *downloads;      /* keeps the connection of s3_read() and s3_delete() open; NULL before the first */
     struct s3_write_mode mode;
     struct s3_write write;
 };
@@ -72,5 +72,8 @@ USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_location *folder
                               const struct folder_visitor *visitor, struct usher_error *err);
 USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,
                               struct folder_item *out, struct usher_error *err);
+/* An absent object is a success. */
+USHER_MUST_CHECK bool s3_delete(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,
+                                struct usher_error *err);
 USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_location *from, const struct store_limits *limits,
                               const struct source_sink *to, struct usher_error *err);

@@ -27,7 +27,7 @@ struct s3_request {
     bool skips_body;        /* GET only: succeeds as soon as the body starts */
     size_t max_reply_bytes; /* limit for a response body that is not passed to `take` */
     uint64_t resume_offset; /* GET only: the offset at which to resume */
-    CURLM *connections;     /* GET only: reuses the connections of this borrowed handle; NULL = opens its own */
+    CURLM *connections;     /* GET and DELETE: reuses the connections of this borrowed handle; NULL = none */
     /* Optional: receives a response body of any length in pieces. `length_bytes` is the Content-Length; 0 = unknown. */
     bool (*take)(void *self, const void *piece, size_t bytes, uint64_t length_bytes, struct usher_error *err);
     void *self;

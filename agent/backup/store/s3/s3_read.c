@@ -59,6 +59,35 @@ bool s3_stat(struct s3 *s3, const struct store_location *object, const struct st
     return exists;
 }
 
+static CURLM *shared_connections(struct s3 *s3)
+{
+    if (s3->downloads == NULL)
+        s3->downloads = curl_multi_init();
+    return s3->downloads;
+}
+
+/* One request for each object, because Google Cloud Storage has no DeleteObjects. It also answers 404 instead of 204.
+ */
+bool s3_delete(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,
+               struct usher_error *err)
+{
+    const struct s3_request request = {.method = "DELETE",
+                                       .key = object->path,
+                                       .max_reply_bytes = S3_REPLY_BYTES,
+                                       .connections = shared_connections(s3)};
+    struct s3_call call;
+    bool is_deleted = s3_execute(s3, &request, object, limits, &call, err) || s3->status == 404;
+
+    s3_call_end(&call);
+    if (is_deleted || s3->status != 403)
+        return is_deleted;
+    usher_error_set(err, "the credentials are not allowed to delete the old backup %s", object->path);
+    return usher_error_next(err,
+                            "grant them s3:DeleteObject on the bucket %s, or use a lifecycle rule instead of "
+                            "--snapshot-keep-for",
+                            object->bucket);
+}
+
 /* --- downloads ---------------------------------------------------------------------------------------------------- */
 struct download {
     const struct source_sink *to;
@@ -102,9 +131,7 @@ bool s3_read(struct s3 *s3, const struct store_location *from, const struct stor
     struct s3_retry retry = {0};
     bool is_done, should_retry;
 
-    if (s3->downloads == NULL)
-        s3->downloads = curl_multi_init();
-    request.connections = s3->downloads;
+    request.connections = shared_connections(s3);
     do {
         request.resume_offset = download.bytes;
         is_done = run(s3, &request, limits, &download.call, err);

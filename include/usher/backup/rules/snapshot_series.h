@@ -62,7 +62,8 @@ enum location_verdict snapshot_series_judge(const struct location_facts *facts, 
 enum { RETENTION_GRACE_S = 24 * 60 * 60, RETENTION_HOLD_S = 7 * 24 * 60 * 60 };
 
 struct snapshot_retention {
-    unsigned keep;                 /* 0 = all */
+    unsigned keep;                 /* 0 = all, unless `keep_for_s` is set */
+    int64_t keep_for_s;            /* every revision of this period stays restorable; 0 = none is promised */
     struct snapshot_name verified; /* the snapshot that was just written and verified; its time is "now" */
     /* names the clusters that a restore replaced; NULL, unread or of another cluster = none */
     const struct set_record *record;
@@ -81,6 +82,7 @@ struct snapshot_retention {
  *  - snapshots of any other cluster;
  *  - all snapshots of the replaced clusters, for RETENTION_GRACE_S after the last restore, so that another one can be
  *    chosen. They stay in addition to `keep`, unless that would stop the backups (is_space_short);
+ *  - with `keep_for_s`, each snapshot of that period, and the last one before it;
  *  - with `every_s`, the snapshots of the time that `keep` scheduled ones cover, unless is_space_short;
  *  - the last snapshot of a replaced cluster, for RETENTION_HOLD_S, unless the restore is known to have included its
  *    writes and those in its cluster's segments. It counts toward `keep`, so that a volume sized for `keep` snapshots

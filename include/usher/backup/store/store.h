@@ -74,10 +74,11 @@ void store_write_end(struct store *store);
  * "s3://BUCKET/PREFIX/etcd-...db". Before the first write, returns the store's own location. */
 const char *store_written(const struct store *store);
 uint64_t store_written_bytes(const struct store *store); /* its size as stored, so possibly compressed */
-/* In a directory, deletes only the snapshots that snapshot_retention_decide() selects, and the segments of their
- * clusters that end before snapshot_retention_oldest_kept(). Does nothing in a bucket. */
+/* Deletes only the snapshots that snapshot_retention_decide() selects, their markers, and the segments of their
+ * clusters that end before snapshot_retention_oldest_kept(). It stops at the first failure, also of a listing. In a
+ * bucket it does nothing without `keep_for_s`. */
 USHER_MUST_CHECK bool store_prune(struct store *store, const struct snapshot_retention *retention,
-                                  struct usher_error *err);
+                                  const struct store_limits *limits, struct usher_error *err);
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 /* If `key_file` (--decryption-key) is "-", reads standard input up to the end of the first line with a private key,

@@ -79,6 +79,8 @@ defaults apply. */}}
     (list "SHRINK_AT" ($s.defragAt | default $s.shrinkAt))
     (list "SNAPSHOT_EVERY" $s.snapshotEvery)
     (list "SNAPSHOT_TO" $s.snapshotTo)
+    (list "SNAPSHOT_AT" $s.snapshotAt)
+    (list "SNAPSHOT_KEEP_FOR" $s.snapshotKeepFor)
     (list "SNAPSHOT_KEEP" (ternary "" (toString $s.snapshotKeep) (kindIs "invalid" $s.snapshotKeep)))
     (list "SNAPSHOT_CHANGES" $s.snapshotChanges)
     (list "SNAPSHOT_COMPRESS" (ternary "true" "" $s.snapshotCompress))

@@ -74,8 +74,12 @@ minVoters: null
 defragAt: ""
 shrinkAt: ""
 snapshotEvery: ""
+# The time of day, in UTC, at which an interval starts, such as "02:30".
+snapshotAt: ""
 snapshotTo: ""
 snapshotKeep: null
+# Keep every revision of this period, such as 30d, and delete older backups.
+snapshotKeepFor: ""
 # Continuous backup: the interval at which all changes are uploaded, such as 10s. Needs snapshotEvery.
 snapshotChanges: ""
 snapshotCompress: false

@@ -1,0 +1,105 @@
+"""--snapshot-keep-for in a bucket. The old files are only names, since retention reads none."""
+import json
+import subprocess
+import time
+
+import pytest
+from bed.bed import USHER
+from bed.client import read_keys
+from bed.restore import Cluster, put
+from history_workload import restored
+from s3_server import KEY, OWNER, Refusal
+from test_continuous_backup import LOCATION, SETTINGS, await_backup, s3, write_out  # noqa: F401
+from test_location_check import await_state
+from test_store import real  # noqa: F401
+
+OTHER = "f" * 16
+
+
+def stamp(days):
+    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - days * 86400))
+
+
+@pytest.fixture(name="aged")
+def aged_fixture(bed, s3):  # noqa: F811
+    """Returns a function that takes a snapshot, and the names that a retention of seven days deletes."""
+    pod = bed.set(1)[0].start_and_wait()
+    for number in range(12):
+        put(pod, f"key-{number}")
+    cluster = f"{Cluster.of(pod).id:0>16}"
+
+    def segment(first, last, days, of=cluster):
+        return f"etcd/changes-{of}/{first:019}-{last:019}-{stamp(days)}.gz"
+    expired = {f"etcd/etcd-{stamp(20)}-1-{cluster}.db", f"etcd/etcd-{stamp(10)}-3-{cluster}.db.gz.age", segment(2, 3, 15), segment(4, 5, 9),
+               f"etcd/lineage/{cluster}-{stamp(20.1)}-replaces-{'e' * 16}.gz"}
+    kept = {f"etcd/etcd-{stamp(8)}-7-{cluster}.db", f"etcd/etcd-{stamp(2)}-10-{cluster}.db", segment(6, 8, 7.5), segment(9, 12, 1),
+            f"etcd/lineage/{cluster}-{stamp(8.1)}-replaces-{'e' * 16}.gz", f"etcd/etcd-{stamp(30)}-2-{OTHER}.db", segment(3, 4, 29, OTHER),
+            f"etcd/changes-{cluster}/notes.txt", "etcd/of-another-tool.db", f"elsewhere/etcd-{stamp(30)}-1-{cluster}.db"}
+    s3.objects["backups"].update(dict.fromkeys(expired | kept, b"old"))
+    s3.page = 2
+
+    def snapshot(flag="--snapshot-keep-for=7d", key=OWNER):
+        before = set(s3.objects["backups"])
+        done = subprocess.run([USHER, "snapshot", LOCATION, f"--endpoints=http://{pod.client}", flag], env=s3.env(key), capture_output=True, text=True,
+                              timeout=120)
+        return done, before - set(s3.objects["backups"])
+    return snapshot, expired
+
+
+def test_only_what_the_period_does_not_need_is_deleted(aged):
+    snapshot, expired = aged
+    done, deleted = snapshot()
+    assert done.returncode == 0 and "warning" not in done.stdout + done.stderr, done
+    assert deleted == expired
+    assert snapshot()[1] == set()
+
+
+def test_a_count_alone_deletes_nothing_in_a_bucket(aged):
+    assert aged[0]("--snapshot-keep=1")[1] == set()
+
+
+@pytest.mark.parametrize("listing", ["continuation-token.*prefix=etcd%2Fetcd-", "prefix=etcd%2Fchanges-"], ids=["snapshots", "segments"])
+def test_nothing_is_deleted_after_a_failed_listing(aged, s3, listing):  # noqa: F811
+    snapshot, expired = aged
+    s3.faults.append((listing, Refusal(403, "AccessDenied", "the listing is denied")))
+    done, deleted = snapshot()
+    assert done.returncode == 0 and "the listing is denied" in done.stdout + done.stderr and deleted == set(), done
+    assert snapshot()[1] == expired
+
+
+def test_a_denied_delete_is_a_warning_that_names_the_permission(aged):
+    done, deleted = aged[0](key=KEY)
+    assert done.returncode == 0 and "s3:DeleteObject" in done.stdout + done.stderr and deleted == set(), done
+
+
+@pytest.mark.parametrize("period", ["7", "7m", "a week", "-1d"])
+def test_a_period_that_would_delete_almost_everything_is_refused(aged, period):
+    done, deleted = aged[0](f"--snapshot-keep-for={period}")
+    assert done.returncode == 2 and "such as 30d" in done.stderr and deleted == set()
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+@pytest.mark.builds_tools
+def test_backup_retention_and_restore_on_a_real_server(bed, real):  # noqa: F811
+    def snapshot(location, *flags):
+        done = subprocess.run([USHER, "snapshot", location, "--output=json", *flags], env=real.env(KEY), capture_output=True, text=True, timeout=120)
+        assert done.returncode == 0 and "warning" not in done.stderr, done
+        return json.loads(done.stdout)
+    pod, = bed.set(1, leave="asked")
+    pod.env_extra |= {**SETTINGS, "USHER_SNAPSHOT_TO": LOCATION, **real.env(KEY)}
+    await_backup([pod.start_and_wait()])
+    endpoint, names = f"--endpoints=http://{pod.client}", []
+    for days in (20, 10):  # snapshots of now, under the names of older ones
+        revision = put(pod, f"{days} days ago")
+        await_backup([pod], revision)
+        names.append(f"{LOCATION}/etcd-{stamp(days)}-{revision}-{Cluster.of(pod).id:0>16}.db")
+        snapshot(names[-1], endpoint)
+    await_backup([pod], put(pod, "today"))
+    snapshot(LOCATION, endpoint, "--snapshot-keep-for=7d")
+    assert [entry["place"] for entry in snapshot(LOCATION, "--list")["snapshots"] if entry["place"] in names] == names[1:]
+
+    last = put(pod, "last")
+    await_state([pod], "verified", last)
+    with restored(bed, write_out(bed, real)) as address:
+        assert {"20 days ago", "today", "last"} <= read_keys(address)
