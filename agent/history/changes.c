@@ -19,6 +19,7 @@ struct listing {
     struct admin_command *admin;
     struct changes_list list;
     struct scratch scratch;
+    struct store_limits limits;
     uint64_t first, last; /* the revisions that were read; `last` 0 = not known */
     uint64_t compacted;   /* 0 = never, or a backup location was read */
     enum reason refusal;
@@ -34,7 +35,7 @@ static struct admin_decision choose_member(struct admin_command *admin, void *se
 static bool save_snapshot(struct listing *listing, struct atomic_file *file, struct usher_error *err)
 {
     struct admin_command *admin = listing->admin;
-    struct deadline by = admin_timeout(admin);
+    struct deadline by = listing->limits.deadline;
     const struct admin_decision decision =
         admin_await(admin, choose_member, NULL, deadline_earlier(by, deadline_in_ms(ADMIN_PROGRESS_TIMEOUT_MS)));
     const struct endpoint_view *endpoint =
@@ -99,15 +100,16 @@ static bool copy_member(struct listing *listing, struct usher_error *err)
 }
 
 /* --- A backup's history --- */
-static bool list_backup(struct listing *listing, const struct store_limits *limits, const struct change_sink *sink,
-                        struct usher_error *err)
+/* `request` lacks only its store and limits. */
+static bool list_backup(struct listing *listing, const char *location, struct timeline_request request,
+                        const struct change_sink *sink, struct usher_error *err)
 {
     const struct settings *settings = listing->admin->settings;
-    struct timeline_request request = {.limits = limits, .target = settings->history.to};
     struct timeline_start start = {0};
     bool is_listed;
 
-    if (!store_open_argument(settings->history.from, settings, &request.store, err))
+    request.limits = &listing->limits;
+    if (!store_open_argument(location, settings, &request.store, err))
         return false;
     is_listed = timeline_replay(&request, settings->history.start, listing->scratch.directory, sink, &start, err);
     if (start.is_later)
@@ -120,20 +122,59 @@ static bool list_backup(struct listing *listing, const struct store_limits *limi
     return is_listed;
 }
 
+/* --- Both, for the running cluster --- */
+/* etcd has the changes after its compacted revision, including those that are not uploaded yet. */
+static bool list_across_compaction(struct listing *listing, const struct snapshot_history *history,
+                                   const struct change_sink *sink, struct usher_error *err)
+{
+    const struct admin_command *admin = listing->admin;
+    uint64_t to = admin->settings->history.to.revision,
+             last = to != 0 && to < history->revision ? to : history->revision;
+    const struct timeline_request request = {.target.revision = last < history->compacted ? last : history->compacted,
+                                             .cluster = admin->facts.cluster,
+                                             .reads_only_cluster = true};
+
+    if (!list_backup(listing, admin->settings->snapshot_to, request, sink, err)) {
+        usher_error_wrap(err, "etcd has compacted its history up to revision %" PRIu64, history->compacted);
+        if (err->message.next_bytes == 0)
+            usher_error_next(err, "start at a later revision. For a cluster that a restore replaced, add --from=%s",
+                             admin->settings->snapshot_to);
+        return usher_error_exit(err, USHER_EXIT_REFUSED);
+    }
+    listing->last = last;
+    return last <= history->compacted ||
+           snapshot_history_replay(listing->scratch.copy, history->compacted + 1, last, sink, err);
+}
+
+static bool list_cluster(struct listing *listing, const struct change_sink *sink, struct usher_error *err)
+{
+    const struct settings *settings = listing->admin->settings;
+    const struct history_settings *range = &settings->history;
+    uint64_t lowest = range->start.revision != 0 ? range->start.revision : range->to.revision;
+    struct snapshot_history history;
+
+    if (range->start.time_ms != 0 || range->to.time_ms != 0) /* etcd records no times */
+        return list_backup(listing, settings->snapshot_to, (struct timeline_request){.target = range->to}, sink, err);
+    if (!copy_member(listing, err) || !snapshot_history_read(listing->scratch.copy, &history, err))
+        return false;
+    if (lowest != 0 && lowest <= history.compacted && settings->snapshot_to[0] != '\0')
+        return list_across_compaction(listing, &history, sink, err);
+    return list_copy(listing, sink, err);
+}
+
 static bool list_changes(struct listing *listing, struct usher_error *err)
 {
     const struct admin_command *admin = listing->admin;
-    const char *from = admin->settings->history.from;
-    const struct store_limits limits = {admin_timeout(admin), admin->world->clock.is_stopping,
-                                        .self = admin->world->self};
+    const struct history_settings *range = &admin->settings->history;
     const struct change_sink sink = {.self = &listing->list, .take = changes_list_take};
 
-    if (from[0] == '\0')
-        return copy_member(listing, err) && list_copy(listing, &sink, err);
-    if (strcmp(from, "-") == 0)
-        return history_receive(listing->admin, limits, listing->scratch.copy, &listing->refusal, err) &&
+    listing->limits = snapshot_limits(admin, admin_timeout(admin));
+    if (range->from[0] == '\0')
+        return list_cluster(listing, &sink, err);
+    if (strcmp(range->from, "-") == 0)
+        return history_receive(listing->admin, listing->limits, listing->scratch.copy, &listing->refusal, err) &&
                list_copy(listing, &sink, err);
-    return list_backup(listing, &limits, &sink, err);
+    return list_backup(listing, range->from, (struct timeline_request){.target = range->to}, &sink, err);
 }
 
 /* --- The command --- */

@@ -26,6 +26,7 @@ struct restore_run {
     size_t backup_count;              /* the newest snapshots in the backup locations, listed once */
     struct restore_source backups[7]; /* three for each of two locations, and a snapshot that was rewound */
     struct timeline_result history;   /* of the staged file */
+    bool is_from_cluster;             /* that file is the running cluster's database, rewound */
     struct restore_progress progress;
     struct deadline ask_agents_at;     /* while following a request */
     struct set_record verified;        /* the record on which a success was decided */
@@ -62,7 +63,9 @@ void restore_report_sources(const struct restore_run *run);
 void restore_report_plan(const struct restore_run *run);
 enum { RESTORE_PLAN_ID_BYTES = 72 };
 /* Identifies what a confirmation is about: the cluster, the snapshot, and whether the cluster has a quorum. The
- * form is CLUSTER-CHECKSUM-STATE. If segments decide the revision, CHECKSUM ends with a dot and that revision. */
+ * form is CLUSTER-CHECKSUM-STATE. If segments decide the revision, CHECKSUM ends with a dot and that revision. Two
+ * snapshots of a running cluster differ, so RESTORE_PLAN_LIVE stands for their checksum. */
+#define RESTORE_PLAN_LIVE "live"
 void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYTES]);
 /* Ends the run, prints the JSON line if wanted and returns `exit`. Prints `message` for exit 0, else puts it in err. */
 enum usher_exit restore_finish(const struct restore_run *run, const struct restore_decision *decision,

@@ -180,10 +180,11 @@ void restore_plan_id(const struct restore_run *run, char out[RESTORE_PLAN_ID_BYT
     const struct usher *usher = &run->admin->usher;
     char revision[22] = "";
 
-    if (run->history.has_segments)
+    if (run->history.has_segments || run->is_from_cluster)
         snprintf(revision, sizeof revision, ".%" PRIu64, run->history.revision);
     snprintf(out, RESTORE_PLAN_ID_BYTES, "%" PRIx64 "-%.16s%s-%s", restore_target_cluster(&usher->record).value,
-             usher->facts.snapshot.sha256, revision, restore_has_quorum(&run->facts) ? "quorum" : "outage");
+             run->is_from_cluster ? RESTORE_PLAN_LIVE : usher->facts.snapshot.sha256, revision,
+             restore_has_quorum(&run->facts) ? "quorum" : "outage");
 }
 
 static const char *step_name(enum restore_step step)

@@ -30,6 +30,12 @@ static bool name_source(struct restore_run *run, const char *location, struct us
     return true;
 }
 
+/* Without a quorum, this cluster may have been recovered elsewhere, and the user may want that data back. */
+static struct cluster_id running_cluster(const struct restore_run *run)
+{
+    return restore_has_quorum(&run->facts) ? run->admin->usher.record.cluster : (struct cluster_id){0};
+}
+
 static bool open_store(struct restore_run *run, struct usher_error *err)
 {
     const struct store_limits limits = snapshot_limits(run->admin, admin_timeout(run->admin));
@@ -193,7 +199,7 @@ void restore_list_backups(struct restore_run *run)
     run->has_listed = true;
     run->facts.has_partial_listing = false;
     /* A listing has only the lower bound in a snapshot's name. A volume reports its revision itself. */
-    if (run->history.base_revision > run->history.revision && !run->facts.chosen.is_volume)
+    if (run->history.base_revision > run->history.revision && !run->facts.chosen.is_volume && !run->is_from_cluster)
         add_source(run,
                    &(struct restore_source){.cluster = run->history.cluster, .revision = run->history.base_revision},
                    run->history.base);
@@ -208,6 +214,7 @@ void restore_list_backups(struct restore_run *run)
         return;
     }
     store_location_format(store_location(scheduled), text);
+    store_set_running_cluster(scheduled, running_cluster(run));
     if (strcmp(text, run->folder) != 0 && !list_location(run, scheduled, text))
         add_uploaded_changes(run, text);
     store_close(scheduled);
@@ -221,18 +228,74 @@ static uint64_t confirmed_revision(const struct settings *settings)
     return dot != NULL ? strtoull(dot + 1, NULL, 10) : 0;
 }
 
-static bool fetch(struct restore_run *run, const struct store_limits *limits, const char *path, struct usher_error *err)
+/* Another cluster has revisions of the same numbers, so the backup must be of this one. */
+static bool may_read_cluster(const struct restore_run *run, struct cluster_id backed_up)
+{
+    const struct usher *usher = &run->admin->usher;
+    const struct endpoint_view *local = cluster_view_find_endpoint(&usher->view, backed_up, usher->facts.wal.member);
+
+    return run->facts.folder != NULL && run->facts.to_revision > 0 &&
+           run->facts.to_revision <= run->facts.live_revision && cluster_id_equals(backed_up, usher->record.cluster) &&
+           local != NULL && !local->is_corrupt;
+}
+
+/* Rewinds a snapshot of the local member. */
+static bool read_cluster(struct restore_run *run, const struct store_limits *limits, const char *path,
+                         struct usher_error *err)
+{
+    const struct admin_command *admin = run->admin;
+    struct atomic_file file = {.fd = -1, .directory = -1};
+    const struct snapshot_sink sink = {&file, atomic_file_take};
+    char name[STORE_TEXT_BYTES + sizeof RESTORE_LIVE];
+
+    run->is_from_cluster =
+        atomic_file_begin(&file, path, err) &&
+        admin->world->maintenance.snapshot(admin->world->self, admin->settings->local_endpoint, &sink, limits->deadline,
+                                           err) &&
+        atomic_file_commit(&file, err) &&
+        timeline_rewind(path, "the running cluster", run->facts.to_revision, limits, &run->history, err);
+    atomic_file_close(&file);
+    if (!run->is_from_cluster)
+        return false;
+    snprintf(name, sizeof name, "%s" RESTORE_LIVE, run->folder);
+    run->facts.chosen.cluster = run->history.cluster = admin->usher.record.cluster;
+    return name_source(run, name, err);
+}
+
+/* The backup comes first, because it has the users and roles of the target's time. A confirmed plan keeps its source,
+ * even if the backup has caught up since. */
+static bool fetch_from_location(struct restore_run *run, const struct store_limits *limits, const char *path,
+                                struct usher_error *err)
 {
     const struct settings *settings = run->admin->settings;
     const struct timeline_request request = {.store = run->store,
                                              .limits = limits,
                                              .target = settings->history.to,
                                              .confirmed = confirmed_revision(settings)};
+    const struct store_result *result = store_result(run->store);
+    struct usher_error why = {0};
+
+    if (strstr(settings->restore.expected, "-" RESTORE_PLAN_LIVE ".") != NULL &&
+        may_read_cluster(run, run->admin->usher.record.cluster))
+        return read_cluster(run, limits, path, err);
+    store_set_running_cluster(run->store, running_cluster(run));
+    /* A newer snapshot may have arrived in the folder since it was listed. */
+    if (timeline_fetch(&request, path, &run->history, err))
+        return name_source(run, run->history.base, err);
+    if ((result->reason != REASON_TIMELINE_GAP && result->reason != REASON_TIMELINE_OUT_OF_RANGE) ||
+        !may_read_cluster(run, result->cluster))
+        return false;
+    return read_cluster(run, limits, path, &why) ||
+           usher_error_seen(err, "; the running cluster cannot provide it either: %.300s", why.text);
+}
+
+static bool fetch(struct restore_run *run, const struct store_limits *limits, const char *path, struct usher_error *err)
+{
+    const struct settings *settings = run->admin->settings;
     bool is_copied;
 
-    /* A newer snapshot may have arrived in the folder since it was listed. */
     if (run->store != NULL)
-        return timeline_fetch(&request, path, &run->history, err) && name_source(run, run->history.base, err);
+        return fetch_from_location(run, limits, path, err);
     is_copied = run->facts.mode == RESTORE_FROM_VOLUME
                     ? copy_volume(run, path, limits->deadline, err)
                     : store_receive(STDIN_FILENO, "the uploaded file", settings->encoding.key_file, limits, path, NULL,

@@ -80,10 +80,12 @@ static void check_restore_target(const struct settings *settings, const char *ta
                                    "--to-revision for a volume or an uploaded file");
 }
 
-static void check_range(const struct history_settings *history, struct usher_error *problems)
+static void check_range(const struct settings *settings, struct usher_error *problems)
 {
+    const struct history_settings *history = &settings->history;
+
     if ((history->to.time_ms != 0 || history->start.time_ms != 0) &&
-        (history->from[0] == '\0' || strcmp(history->from, "-") == 0))
+        ((history->from[0] == '\0' && settings->snapshot_to[0] == '\0') || strcmp(history->from, "-") == 0))
         settings_problem(problems, "%s needs --from=LOCATION: only a continuous backup records times",
                          history->to.time_ms != 0 ? "--to-time" : "--from-time");
     if (history->start.revision != 0 && history->start.time_ms != 0)
@@ -109,7 +111,7 @@ void check_history(enum settings_command command, const struct settings *setting
         settings->operand_count > 0)
         settings_problem(problems, "KEY and --prefix cannot be combined: give one key, or --prefix=PREFIX");
     if (command == SETTINGS_FOR_CHANGES)
-        check_range(history, problems);
+        check_range(settings, problems);
     if (command == SETTINGS_FOR_UNDELETE && !settings->has_prefix && settings->operand_count == 0)
         settings_problem(problems, "KEY or --prefix=PREFIX is missing: the keys to bring back");
     if (command == SETTINGS_FOR_SIDECAR && settings->snapshot_changes_ms > 0 && settings->snapshot_every_ms == 0)

@@ -71,6 +71,8 @@ static struct timeline_choice choose_cluster(const struct backup *backup, uint64
 
     if (backup->is_single)
         return (struct timeline_choice){.cluster = backup->timeline.snapshots[0].name.cluster};
+    if (request->reads_only_cluster)
+        return (struct timeline_choice){.cluster = request->cluster};
     if (request->target.revision > 0)
         return timeline_choose_by_revision(&backup->timeline, request->target.revision, request->cluster);
     if (request->target.time_ms > 0)

@@ -68,7 +68,8 @@ static bool came_from_folder(const struct restore_facts *facts)
     const char *location = facts->local->record->restore.location;
     size_t length = facts->folder != NULL ? strlen(facts->folder) : 0;
 
-    return length > 0 && strncmp(location, facts->folder, length) == 0 && location[length] == '/';
+    return length > 0 && strncmp(location, facts->folder, length) == 0 &&
+           (location[length] == '/' || strcmp(location + length, RESTORE_LIVE RESTORE_TARGETED) == 0);
 }
 
 /* The revision identifies the data, since the snapshot that it is built from may differ between two runs. */

@@ -8,6 +8,8 @@
 
 enum { NONCE_BYTES = 33, REMEMBERED_MAX = 32, RESTORE_WHY_BYTES = 512 };
 
+/* Follows the folder in the location, if the running cluster had the target and the folder did not. */
+#define RESTORE_LIVE " and the running cluster"
 /* Ends the location of a restore with --to-revision or --to-time. */
 #define RESTORE_TARGETED " up to the target"
 

@@ -17,9 +17,11 @@ struct timeline_request {
     struct store *store;
     const struct store_limits *limits;
     struct history_target target;
-    struct cluster_id cluster; /* chooses between clusters that both have the target; 0 = unknown */
-    uint64_t confirmed;        /* the revision that a user was shown: later changes are left out; 0 = none */
-    bool has_no_target_flags;  /* the caller is --restore-from, so messages must not advise --to-revision for it */
+    /* Chooses between clusters that both have the target, even if it is a copy; 0 = unknown. */
+    struct cluster_id cluster;
+    bool reads_only_cluster;  /* no other cluster than that is chosen */
+    uint64_t confirmed;       /* the revision that a user was shown: later changes are left out; 0 = none */
+    bool has_no_target_flags; /* the caller is --restore-from, so messages must not advise --to-revision for it */
 };
 
 struct timeline_result {
