@@ -191,8 +191,13 @@ static void poll_shipper(struct shipping_memory *memory, const struct iteration 
     if (has_uploaded || has_failed || (memory->facts.revision > 0 && memory->facts.revision <= shipper->position))
         memory->active_at_ms = now_ms;
     if (state == JOB_FAILED && reported.has_gap) {
+        /* A watch starts at an uploaded revision, so it fails again while the cluster's newest one is the obstacle. */
+        if (memory->facts.unwatchable == shipper->position)
+            memory->retry_at_ms = now_ms + RETRY_MS;
+        else
+            log_message(LOG_LEVEL_INFO, NULL, &err.message);
         memory->facts.unwatchable = shipper->position;
-        log_message(LOG_LEVEL_INFO, NULL, &err.message);
+        message_quote(&err.message, memory->unwatchable_cause, sizeof memory->unwatchable_cause);
     } else if (has_failed && !memory->is_stopping) {
         note_failure(memory, iteration, state == JOB_FAILED ? &err.message : &reported.failure);
     }
@@ -217,7 +222,7 @@ static void note_skipped(struct shipping_memory *memory, uint64_t after)
     message_set_reason(&memory->gap, REASON_SHIPPING_GAP);
     message_seen(&memory->gap, "revisions %" PRIu64 " to %" PRIu64 " were not uploaded: %s", progress->shipped + 1,
                  after,
-                 progress->shipped <= memory->facts.unwatchable ? "etcd no longer has all of them"
+                 progress->shipped <= memory->facts.unwatchable ? memory->unwatchable_cause
                                                                 : "reading so many would delay etcd's clients");
 }
 

@@ -157,9 +157,9 @@ static enum undelete_outcome call_once(struct undelete *run, const char *path, c
     struct deadline deadline = deadline_earlier(run->by, deadline_in_ms(CALL_MS));
     struct plain_response response;
     json_t *reply = etcd_json_exchange(run->admin->world, run->address, path, body, deadline, &response);
-    enum undelete_outcome outcome = OUTCOME_NO_RESPONSE;
+    enum undelete_outcome outcome = response.is_too_large ? OUTCOME_TOO_LARGE : OUTCOME_NO_RESPONSE;
 
-    *out_is_transient = response.status == 0;
+    *out_is_transient = response.status == 0 && !response.is_too_large;
     if (response.status == 0)
         usher_error_set(err, "no complete response from %s: %.200s", run->address, bounded_text_c(&response.text));
     else if (response.status == 200)
@@ -195,7 +195,7 @@ enum undelete_outcome undelete_call(struct undelete *run, const char *path, stru
     *request = (struct bounded_text){0};
     if (body.overflowed) {
         usher_error_set(err, "not enough memory for one request");
-        return OUTCOME_FAILED;
+        return OUTCOME_TOO_LARGE;
     }
     while (may_continue(run, err)) {
         bool is_transient = false;

@@ -56,8 +56,8 @@ struct undelete {
 enum undelete_outcome {
     OUTCOME_FAILED = 0, /* err is set */
     OUTCOME_OK,
-    OUTCOME_NO_RESPONSE, /* perhaps the response was too large: repeat the request with fewer keys */
-    OUTCOME_TOO_LARGE,   /* this and the following are etcd's refusals, and set err too */
+    OUTCOME_NO_RESPONSE, /* perhaps it took too long: repeat the request with fewer keys */
+    OUTCOME_TOO_LARGE,   /* the request or the response. This and the following set err too */
     OUTCOME_TOO_MANY,
     OUTCOME_NO_LEASE,
     OUTCOME_COMPACTED,
@@ -92,6 +92,8 @@ USHER_MUST_CHECK bool undelete_read_backup(struct undelete *run, const char *fro
 /* Starts an empty plan, and discards any earlier one. Between these two calls, add each key of the source once. */
 USHER_MUST_CHECK bool undelete_plan_begin(struct undelete *run, struct usher_error *err);
 USHER_MUST_CHECK bool undelete_plan_add(struct undelete *run, const struct change *put, struct usher_error *err);
+/* For a key whose value is too large to be read. */
+USHER_MUST_CHECK bool undelete_plan_skip(struct undelete *run, struct byte_view key, struct usher_error *err);
 USHER_MUST_CHECK bool undelete_plan_end(struct undelete *run, struct usher_error *err);
 /* Passes each key of the plan to undelete_list(). */
 USHER_MUST_CHECK bool undelete_plan_show(struct undelete *run, struct usher_error *err);

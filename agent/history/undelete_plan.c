@@ -232,10 +232,21 @@ bool undelete_plan_begin(struct undelete *run, struct usher_error *err)
     return false;
 }
 
+bool undelete_plan_skip(struct undelete *run, struct byte_view key, struct usher_error *err)
+{
+    const struct undelete_key skipped = {.verdict = UNDELETE_TOO_LARGE, .key_bytes = key.bytes};
+
+    run->planned[UNDELETE_TOO_LARGE]++;
+    return (fwrite(&skipped, sizeof skipped, 1, run->plan) == 1 && fwrite(key.at, key.bytes, 1, run->plan) == 1) ||
+           fail_with_file(run, err);
+}
+
 bool undelete_plan_add(struct undelete *run, const struct change *put, struct usher_error *err)
 {
     struct undelete_key key = {.lease = put->lease, .key_bytes = put->key.bytes, .value_bytes = put->value.bytes};
 
+    if (key.key_bytes + key.value_bytes > UNDELETE_BUFFER_BYTES / 4 * 3) /* a request has them in base64 */
+        return undelete_plan_skip(run, put->key, err);
     return add(run, key, put->key.at, put->value.at, err);
 }
 

@@ -18,7 +18,7 @@ static const struct {
     [UNDELETE_AGENT_KEY] = {"agent-key",
                             "skipped: belongs to etcd-usher (--prefix=" UNDELETE_AGENT_PREFIX " selects it)"},
     [UNDELETE_CHANGED] = {"changed", "skipped: a client changed it after the plan was made"},
-    [UNDELETE_TOO_LARGE] = {"too-large", "skipped: exceeds etcd's --max-request-bytes"},
+    [UNDELETE_TOO_LARGE] = {"too-large", "skipped: too large for etcd's --max-request-bytes, or for this command"},
 };
 
 bool undelete_refuse(struct undelete *run, enum reason reason, struct usher_error *err)

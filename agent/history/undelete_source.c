@@ -9,6 +9,7 @@ struct cursor {
     struct bounded_text start, end; /* of the next page; an empty end = no bound */
     struct undelete_window window;
     bool is_done;
+    bool skips_value; /* the next key's value does not fit into a response */
 };
 
 static struct byte_view view_of(const struct bounded_text *text)
@@ -55,8 +56,9 @@ static enum undelete_outcome request_range(struct undelete *run, const struct cu
     undelete_add_bytes(&request, "{\"key\":", cursor->start.length_bytes > 0 ? view_of(&cursor->start) : zero);
     if (run->admin->settings->has_prefix)
         undelete_add_bytes(&request, ",\"range_end\":", cursor->end.length_bytes > 0 ? view_of(&cursor->end) : zero);
-    (void)bounded_text_printf(&request, ",\"revision\":\"%" PRIu64 "\",\"limit\":\"%zu\",\"count_only\":%s}", revision,
-                              cursor->window.limit, only_counts ? "true" : "false");
+    (void)bounded_text_printf(
+        &request, ",\"revision\":\"%" PRIu64 "\",\"limit\":\"%zu\",\"keys_only\":%s,\"count_only\":%s}", revision,
+        cursor->window.limit, cursor->skips_value ? "true" : "false", only_counts ? "true" : "false");
     request.overflowed |= cursor->start.overflowed || cursor->end.overflowed;
     return undelete_call(run, "/v3/kv/range", &request, cursor->window.limit > 1, out_reply, err);
 }
@@ -76,13 +78,14 @@ static bool take_page(struct undelete *run, struct cursor *cursor, const json_t 
                              .lease = undelete_read_number(pair, "lease")};
         if (cursor->start.overflowed || value.overflowed || put.key.bytes == 0)
             return usher_error_set(err, "cannot decode a key or value in etcd's response");
-        if (!undelete_plan_add(run, &put, err))
+        if (cursor->skips_value ? !undelete_plan_skip(run, put.key, err) : !undelete_plan_add(run, &put, err))
             return false;
         page.bytes += put.key.bytes + put.value.bytes;
     }
     page.shared_bytes =
         shared_bytes(undelete_read_bytes(json_array_get(pairs, 0), "key", &first), view_of(&cursor->start));
     cursor->window = undelete_next_window(cursor->window, &page, run->selected.bytes);
+    cursor->skips_value = false;
     if (page.has_more) {
         (void)bounded_text_add(&cursor->start, "", 1);
     } else {
@@ -124,6 +127,9 @@ static enum undelete_outcome read_history(struct undelete *run, uint64_t revisio
         outcome = request_range(run, &cursor, revision, false, &reply, err);
         if (outcome == OUTCOME_NO_RESPONSE || (outcome == OUTCOME_TOO_LARGE && cursor.window.limit > 1)) {
             cursor.window.limit = 1;
+            outcome = OUTCOME_OK;
+        } else if (outcome == OUTCOME_TOO_LARGE && !cursor.skips_value) {
+            cursor.skips_value = true;
             outcome = OUTCOME_OK;
         } else if (outcome == OUTCOME_OK) {
             undelete_note_progress(run);

@@ -29,15 +29,16 @@ void field_stream_init(struct field_stream *stream)
 
 void field_stream_done(struct field_stream *stream) { bounded_text_done(&stream->pending); }
 
-static bool check_incomplete(struct byte_view rest, struct usher_error *err)
+static bool check_incomplete(struct field_stream *stream, struct byte_view rest, struct usher_error *err)
 {
     struct span span = {rest.at, rest.at + rest.bytes};
     struct protobuf_field head;
 
     if (!protobuf_read_field(&span, &head))
         return rest.bytes < HEAD_BYTES_MAX || usher_error_set(err, "a protobuf field is malformed");
-    return head.value <= FIELD_MAX_BYTES || usher_error_set(err, "a record has %llu bytes, and the limit is %d",
-                                                            (unsigned long long)head.value, FIELD_MAX_BYTES);
+    stream->has_oversized_field = head.value > FIELD_MAX_BYTES;
+    return !stream->has_oversized_field || usher_error_set(err, "a record has %llu bytes, and the limit is %d",
+                                                           (unsigned long long)head.value, FIELD_MAX_BYTES);
 }
 
 static bool take_complete(struct field_stream *stream, struct usher_error *err)
@@ -49,7 +50,7 @@ static bool take_complete(struct field_stream *stream, struct usher_error *err)
     while (field_next(&rest, &field))
         if (!stream->take(stream->self, &field, err))
             return false;
-    if (!check_incomplete(rest, err))
+    if (!check_incomplete(stream, rest, err))
         return false;
     if (rest.bytes < pending->length_bytes)
         memmove(pending->data, rest.at, rest.bytes);

@@ -4,9 +4,11 @@
 #include "usher/backup/fold/snapshot_history.h"
 #include "usher/cluster/fnv1a.h"
 
+/* A snapshot may have lost the deletes of its compacted revision, and any put that one of those undid. */
 struct digest {
-    uint64_t compacted; /* a snapshot may have lost the deletes of this revision */
-    uint64_t sum;
+    uint64_t compacted;
+    uint64_t sum, compacted_sum; /* of the later revisions, and of that one */
+    bool has_compacted_delete;
 };
 
 static bool add_change(void *self, const struct change *change, struct usher_error *err)
@@ -16,9 +18,20 @@ static bool add_change(void *self, const struct change *change, struct usher_err
 
     (void)err;
     hash = fnv1a_mix(fnv1a_mix(fnv1a_mix(hash, change->key.bytes), change->version), (uint64_t)change->lease);
-    if (!change->is_delete || change->revision > digest->compacted)
-        digest->sum += fnv1a(hash, change->value.at, change->value.bytes);
+    hash = fnv1a(hash, change->value.at, change->value.bytes);
+    if (change->revision > digest->compacted)
+        digest->sum += hash;
+    else if (change->is_delete)
+        digest->has_compacted_delete = true;
+    else
+        digest->compacted_sum += hash;
     return true;
+}
+
+static bool agrees(const struct digest *segment, const struct digest *other)
+{
+    return segment->sum == other->sum &&
+           (segment->has_compacted_delete || segment->compacted_sum == other->compacted_sum);
 }
 
 /* Compares a segment with `other`, or with the base if that is NULL. */
@@ -33,7 +46,7 @@ static bool compare(struct backup *backup, struct timeline_segment *segment, str
     if (backup_read_segment(backup, segment, first, last, &our_sink, &why) &&
         (other != NULL ? backup_read_segment(backup, other, first, last, &their_sink, &why)
                        : snapshot_history_replay(backup->path, first, last, &their_sink, &why)))
-        return ours.sum == theirs.sum || backup_refuse_histories(backup, segment, other, NULL, err);
+        return agrees(&ours, &theirs) || backup_refuse_histories(backup, segment, other, NULL, err);
     /* After a key rotation, the restore may need only files that have the new key. */
     if (result->reason == REASON_STORE_KEY_MISSING || result->reason == REASON_STORE_KEY_WRONG) {
         message_quote(&why.message, backup->result.skipped, sizeof backup->result.skipped);

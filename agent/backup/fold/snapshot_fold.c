@@ -98,7 +98,8 @@ static bool write_tombstone(struct fold *fold, struct byte_view place, struct by
     return is_written;
 }
 
-/* The target revision stays whole, as after etcd's own compaction: a watch may still start there. */
+/* The target revision keeps its deletes, as after etcd's own compaction: a watch may still start there. A put that the
+ * same transaction deleted again never existed for a client. */
 static bool write_change(void *self, const struct change *change, struct usher_error *err)
 {
     struct fold *fold = self;
@@ -109,10 +110,9 @@ static bool write_change(void *self, const struct change *change, struct usher_e
 
     if (!fold_plan_poll(&fold->plan, err) || (is_live && !disk_sort_pop(&fold->plan.live, err)))
         return false;
-    if (change->revision == fold->request->revision)
-        fold->has_target_record = true;
-    else if (!is_live)
+    if (!is_live && !(change->is_delete && change->revision == fold->request->revision))
         return true;
+    fold->has_target_record |= change->revision == fold->request->revision;
     place = encode_place((struct record_place){change->revision, change->position}, change->is_delete, bytes);
     return change->is_delete ? write_tombstone(fold, place, change->key, err)
                              : bolt_writer_add(&fold->writer, place, change->record, err);

@@ -140,6 +140,7 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
     (void)self;
     (void)batch;
     out->status = reply->outcome == HTTP_ANSWERED ? reply->status : 0;
+    out->is_too_large = reply->is_too_large;
     if (out->status == 200 && out->text.length_bytes > 0) /* the body was streamed */
         return;
     bounded_text_reset(&out->text);
@@ -158,6 +159,7 @@ static void send_once(struct etcd_client *client, const char *address, const cha
     struct http_batch *batch;
 
     out->status = 0;
+    out->is_too_large = false;
     bounded_text_reset(&out->text);
     if (!http_batch_begin(client->http, deadline, on_reply, NULL, &batch, NULL))
         return;

@@ -128,8 +128,10 @@ bool watch_stream_add(struct watch_stream *stream, struct byte_view piece, struc
         } else {
             bytes = piece.bytes < stream->left_bytes ? piece.bytes : (size_t)stream->left_bytes;
             stream->left_bytes -= bytes;
-            if (!field_stream_add(&stream->fields, (struct byte_view){piece.at, bytes}, err))
+            if (!field_stream_add(&stream->fields, (struct byte_view){piece.at, bytes}, err)) {
+                stream->end = stream->fields.has_oversized_field ? WATCH_SKIPPED : stream->end;
                 return false;
+            }
         }
         piece = (struct byte_view){piece.at + bytes, piece.bytes - bytes};
         if (stream->prefix_bytes == PREFIX_BYTES && stream->left_bytes == 0 && !end_message(stream, err))

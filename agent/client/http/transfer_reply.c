@@ -189,6 +189,7 @@ void transfer_describe(struct transfer *transfer, enum completion completion, co
         reply->outcome =
             request_bytes > 0 && transfer->rejection == HTTP_REJECTION_UNKNOWN ? HTTP_UNKNOWN : HTTP_NOT_SENT;
         reply->was_hung_up = reply->outcome == HTTP_UNKNOWN && completion == FAILED && reply->status == 0;
+        reply->is_too_large = transfer->reply.overflowed;
         reply->has_invalid_dates = has_invalid_dates(transfer, dates);
         snprintf(reply->problem, sizeof reply->problem, "%.200s",
                  reply->has_invalid_dates       ? dates

@@ -11,6 +11,7 @@
 /* A member's raw HTTP response. */
 struct plain_response {
     long status;              /* HTTP status; 0 = no complete response, and `text` has the error */
+    bool is_too_large;        /* that error is the response's size, so a retry would fail too */
     struct bounded_text text; /* the caller releases it with bounded_text_done() */
     /* Optional, for a GET: receives the body of a 200 response in pieces, in place of `text`. False ends the call. */
     bool (*take_piece)(void *self, const char *piece, size_t bytes);

@@ -26,5 +26,6 @@
       "take a snapshot "                                                                                               \
       "first, and then use --from with it. Clear a NOSPACE alarm with `etcdctl alarm disarm`")                         \
     X(1608, UNDELETE_TOO_LARGE, "undelete-too-large", "Undelete",                                                      \
-      "some keys exceed etcd's request size limit; the other keys were written",                                       \
-      "restart the members with a larger --max-request-bytes, and run the same command again")
+      "some keys exceed a size limit; the other keys were written",                                                    \
+      "restart the members with a larger --max-request-bytes, and run the same command again. For a value of over "    \
+      "6 MB, use `etcdctl get --rev` instead")

@@ -19,6 +19,7 @@ bool field_next(struct byte_view *rest, struct field *out);
 
 struct field_stream {
     struct bounded_text pending;
+    bool has_oversized_field; /* that was the cause of a failure */
     void *self;
     bool (*take)(void *self, const struct field *field, struct usher_error *err); /* false aborts, with err */
 };

@@ -22,7 +22,7 @@ enum watch_end {
     WATCH_FAILED = 0, /* the stream or the sink failed */
     WATCH_ENDED,      /* by on_revision or on_tick */
     WATCH_COMPACTED,  /* the next revision is compacted */
-    WATCH_SKIPPED,    /* etcd omitted a revision */
+    WATCH_SKIPPED,    /* etcd omitted a revision, or one of its records exceeds FIELD_MAX_BYTES */
 };
 
 /* Logs in, and blocks until the watch ends. Sets err unless it returns WATCH_ENDED. For WATCH_COMPACTED, sets

@@ -95,7 +95,8 @@ struct http_reply {
     bool speaks_http2;      /* the server supports only HTTP/2 */
     /* Closed after the request, without a response: the server died, or uses another protocol over TLS. */
     bool was_hung_up;
-    long status; /* if ANSWERED */
+    bool is_too_large; /* the response exceeds the request's max_body_bytes */
+    long status;       /* if ANSWERED */
     /* The server's Retry-After (seconds or a date) as a delay, capped at one hour; 0 = none. */
     int64_t retry_after_ms;
     char date[32];                    /* if ANSWERED: the Date header, for http_reply_date_s(); "" = none */
