@@ -70,6 +70,7 @@ def test_nothing_is_deleted_after_a_failed_listing(aged, s3, listing):  # noqa: 
 def test_a_denied_delete_is_a_warning_that_names_the_permission(aged):
     done, deleted = aged[0](key=KEY)
     assert done.returncode == 0 and "s3:DeleteObject" in done.stdout + done.stderr and deleted == set(), done
+    assert "Access Denied: DeleteObject" in done.stdout + done.stderr, "the server's own text is missing"
 
 
 @pytest.mark.parametrize("period", ["7", "7m", "a week", "-1d"])

@@ -66,8 +66,7 @@ static CURLM *shared_connections(struct s3 *s3)
     return s3->downloads;
 }
 
-/* One request for each object, because Google Cloud Storage has no DeleteObjects. It also answers 404 instead of 204.
- */
+/* One request for each object, because Google Cloud Storage has no DeleteObjects. */
 bool s3_delete(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,
                struct usher_error *err)
 {
@@ -75,15 +74,18 @@ bool s3_delete(struct s3 *s3, const struct store_location *object, const struct 
                                        .key = object->path,
                                        .max_reply_bytes = S3_REPLY_BYTES,
                                        .connections = shared_connections(s3)};
+    char cause[MESSAGE_BYTES / 4];
     struct s3_call call;
     bool is_deleted = s3_execute(s3, &request, object, limits, &call, err) || s3->status == 404;
 
     s3_call_end(&call);
     if (is_deleted || s3->status != 403)
         return is_deleted;
-    usher_error_set(err, "the credentials are not allowed to delete the old backup %s", object->path);
+    message_quote(&err->message, cause, sizeof cause);
+    usher_error_set(err, "the server refused to delete the old backup %s", object->path);
+    usher_error_seen(err, "%s", cause);
     return usher_error_next(err,
-                            "grant them s3:DeleteObject on the bucket %s, or use a lifecycle rule instead of "
+                            "allow s3:DeleteObject on the bucket %s, or use a lifecycle rule instead of "
                             "--snapshot-keep-for",
                             object->bucket);
 }
