@@ -48,7 +48,7 @@ static void check_status(int slot, const struct sim_cluster *cluster)
 
 static void check_site(const struct sim_set *site, struct service *service)
 {
-    int slot = sim_is_calm ? backup_rules_serving_slot(site) : -1;
+    int slot = sim_is_calm && !locations_are_being_repaired() ? backup_rules_serving_slot(site) : -1;
     const struct sim_cluster *cluster = slot < 0 ? NULL : sim_etcd.processes[slot].cluster;
     int64_t last_ms, due_ms;
 

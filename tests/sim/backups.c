@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "defects.h"
 #include "usher/backup/store/location.h"
@@ -79,9 +80,9 @@ void backups_scan(const struct sim_set *site)
     struct snapshot_name name;
     size_t kept = 0;
 
-    for (const struct dirent *entry; directory != NULL && (entry = readdir(directory)) != NULL;) {
+    for (const struct dirent *entry; directory != NULL && (entry = libc_read_directory(directory)) != NULL;) {
         size_t at = 0;
-        if (!snapshot_name_read(entry->d_name, &name))
+        if (!snapshot_name_read(entry->d_name, &name) || rehearsal_owns(name.cluster))
             continue;
         while (at < backup_count &&
                (strcmp(backups[at].name, entry->d_name) != 0 || strcmp(backups[at].location, location) != 0))
@@ -98,5 +99,20 @@ void backups_scan(const struct sim_set *site)
     for (size_t i = 0; i < backup_count; i++)
         if (is_present[i] || strcmp(backups[i].location, location) != 0)
             backups[kept++] = backups[i];
+    backup_count = kept;
+}
+
+void backups_lose(const struct sim_set *site, int64_t kept_until_ms)
+{
+    char path[PATH_BYTES + NAME_BYTES];
+    size_t kept = 0;
+
+    for (size_t i = 0; i < backup_count; i++) {
+        snprintf(path, sizeof path, "%s/%s", backups[i].location + strlen("file:"), backups[i].name);
+        if (backups[i].seen_at_ms <= kept_until_ms || strcmp(backups[i].location, backups_location(site)) != 0)
+            backups[kept++] = backups[i];
+        else if (unlink(path) != 0)
+            rules_broken("the simulator cannot delete %s", path);
+    }
     backup_count = kept;
 }

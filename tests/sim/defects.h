@@ -50,3 +50,25 @@ void shipping_stop(int slot);
 void shipping_note_snapshot(const char *location, struct cluster_id cluster, uint64_t revision);
 void shipping_tick(void);
 void shipping_await(void); /* passes time until every site has one shipper that keeps up */
+/* The revision that the segments reach from a snapshot at `revision`; 0 stays 0. */
+uint64_t shipping_reach(const char *location, struct cluster_id cluster, uint64_t revision);
+uint64_t shipping_newest(const char *location, struct cluster_id cluster); /* from its best snapshot; 0 = none */
+void shipping_lose(const char *location, int64_t kept_until_ms);           /* all that was stored after that time */
+
+/* -- locations.c: the job `check-location`, the faults of a backup location, and R12 -- */
+void locations_start_check(int slot, struct cluster_id cluster);
+enum job_state locations_poll_check(int slot, struct json_t **out_result, struct usher_error *err);
+void locations_break_listing(const struct sim_set *site); /* for a while */
+void locations_repair_listing(void);
+bool locations_fail_read(DIR *directory, const char *name_or_null); /* for each entry that the product reads */
+void locations_tick(void);
+void locations_check_restore(const struct sim_set *site);
+void locations_lose_files(const struct sim_set *site); /* passes time until the location is complete again */
+bool locations_are_being_repaired(void);
+bool locations_may_have_lost(struct cluster_id cluster, uint64_t revision);
+
+/* -- rehearsal.c: a second cluster on a backup location, and R13 -- */
+void rehearsal_begin(const struct sim_set *site); /* passes time until production has noticed it */
+bool rehearsal_has_begun(void);
+bool rehearsal_owns(struct cluster_id cluster);
+void rehearsal_tick(void);

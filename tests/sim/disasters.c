@@ -173,6 +173,8 @@ void disaster_add_fault(void)
     int slot = some_wanted_slot(), other = some_wanted_slot();
     struct sim_set *site = pod_set(slot);
 
+    if (schedule_is_on(SCHEDULE_FAILED_LISTING) && rng_percent(25))
+        locations_break_listing(site);
     switch (rng_between(0, schedule_is_on(SCHEDULE_DRILL) ? 14 : 12)) {
     case 13:
     case 14: defect_strike(slot, defect_draw()); break;
@@ -201,6 +203,7 @@ void disaster_end_faults(void)
 {
     rules_fault("the network and the API recover");
     defects_repair();
+    locations_repair_listing();
     memset(sim_pods.cut, 0, sizeof sim_pods.cut);
     memset(sim_pods.cut_off, 0, sizeof sim_pods.cut_off);
     for (int i = 0; i < SETS; i++)

@@ -1,12 +1,14 @@
 /* The functions of libc that this program replaces at link time: clocks and sleeps run in virtual time, a task can be
- * killed at each fsync, and a killed task loses its file locks. */
+ * killed at each fsync, a killed task loses its file locks, and reading a directory can fail. */
+#include <dlfcn.h>
+#include <errno.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "sim.h"
+#include "defects.h"
 
 enum { EPOCH_S = 1800000000, LOCKS_MAX = 1024 };
 
@@ -75,4 +77,26 @@ void libc_release_locks(const struct task *task)
         if (fstat(fd, &file) == 0 && file.st_ino == locks[fd].inode)
             (void)syscall(SYS_flock, fd, LOCK_UN);
     }
+}
+
+struct dirent *libc_read_directory(DIR *directory)
+{
+    static union {
+        void *address;
+        struct dirent *(*call)(DIR *directory);
+    } real;
+
+    if (real.address == NULL)
+        real.address = dlsym(RTLD_NEXT, "readdir");
+    return real.call(directory);
+}
+
+struct dirent *readdir(DIR *directory)
+{
+    struct dirent *entry = libc_read_directory(directory);
+
+    if (!locations_fail_read(directory, entry != NULL ? entry->d_name : NULL))
+        return entry;
+    errno = EIO;
+    return NULL;
 }

@@ -133,7 +133,8 @@ struct backup {
 
 const char *backups_location(const struct sim_set *site);
 size_t backups_list(const struct sim_set *site, const struct backup *out[], size_t max); /* oldest first */
-void backups_scan(const struct sim_set *site); /* also checks R2 for snapshots */
+void backups_scan(const struct sim_set *site);                        /* also checks R2 for snapshots */
+void backups_lose(const struct sim_set *site, int64_t kept_until_ms); /* deletes the later ones */
 
 /* -- restore_rules.c: the invariants R1 to R6 -- */
 void restore_rules_tick(void);

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "restore.h"
+#include "defects.h"
 #include "usher/volume/data_dir.h"
 #include "usher/volume/snapshot_file.h"
 #include "usher/volume/wal_header.h"
@@ -187,6 +187,8 @@ static void note_request(const struct pod_command *command, const struct set_rec
     request->source = database_read(path);
     if (request->source.cluster == NULL)
         rules_broken("R4: a restore was requested from a snapshot that cannot be restored");
+    if (rehearsal_owns(request->source.cluster->id))
+        rules_broken("R13: a restore takes the data of the copy, which the operator has not named");
     request->crashes_etcd = database_crashes_etcd(path);
     request->gives_up_newer_data |= inherits_consent(request, before);
     check_backups(request, command);

@@ -86,6 +86,8 @@ void restore_scenario_tick(void)
     restore_rules_tick();
     backup_rules_tick();
     shipping_tick();
+    locations_tick();
+    rehearsal_tick();
     for (int slot = 0; slot < SLOTS && sim_now_ms() % STEP_MS == 0; slot++) {
         struct pod *pod = &sim_pods.of[slot];
         if (!pod->is_dead && !sim_pods.cut_off[slot])
@@ -196,6 +198,18 @@ static void storm(void)
     }
 }
 
+/* The cluster is complete, and there are no faults. */
+static void disturb_location(void)
+{
+    const struct sim_set *site = &sim_pods.sets[WEST];
+
+    locations_check_restore(site);
+    if (schedule_is_on(SCHEDULE_LOST_BACKUPS) && rng_percent(20))
+        locations_lose_files(site);
+    else if (schedule_is_on(SCHEDULE_REHEARSAL) && rng_percent(20))
+        rehearsal_begin(site);
+}
+
 void restore_scenario(void *argument)
 {
     bool was_complete = true;
@@ -203,6 +217,7 @@ void restore_scenario(void *argument)
 
     (void)argument;
     install();
+    disturb_location();
     operator_task = task_start(operator_run, NULL, BY_USER);
     for (int64_t left = rng_between(1, 3); left-- > 0;) {
         bool is_drill = was_complete && (sim_has_only_drills || (schedule_is_on(SCHEDULE_DRILL) && rng_percent(30)));
@@ -227,6 +242,7 @@ void restore_scenario(void *argument)
         restore_rules_volumes();
         backup_rules_await();
         shipping_await();
+        disturb_location();
         faults_pass_ms(left > 0 ? rng_between(0, 15000) : 0);
     }
 }

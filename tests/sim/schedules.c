@@ -32,6 +32,9 @@ static struct {
     [SCHEDULE_OWN_BACKUP] = {"own-backup", true},
     [SCHEDULE_CHANGES] = {"changes", true},
     [SCHEDULE_DRILL] = {"drill", true},
+    [SCHEDULE_FAILED_LISTING] = {"failed-listing", true},
+    [SCHEDULE_LOST_BACKUPS] = {"lost-backups", true},
+    [SCHEDULE_REHEARSAL] = {"rehearsal", true},
 };
 
 bool schedule_is_on(enum schedule schedule) { return schedules[schedule].is_on; }

@@ -17,6 +17,7 @@ static struct range {
     struct cluster_id cluster;
     uint64_t first, last;
     bool is_snapshot;
+    int64_t stored_at_ms; /* of its last revision */
 } ranges[RANGES_MAX];
 static size_t range_count;
 
@@ -50,8 +51,45 @@ static struct range *add_range(struct range range)
 
 void shipping_note_snapshot(const char *location, struct cluster_id cluster, uint64_t revision)
 {
-    if (sim_pods.of[0].settings.snapshot_changes_ms > 0)
-        (void)add_range((struct range){location, cluster, revision, revision, true});
+    (void)add_range((struct range){location, cluster, revision, revision, true, sim_now_ms()});
+}
+
+static bool is_of(const struct range *range, const char *location, struct cluster_id cluster)
+{
+    return cluster_id_equals(range->cluster, cluster) && strcmp(range->location, location) == 0;
+}
+
+uint64_t shipping_reach(const char *location, struct cluster_id cluster, uint64_t revision)
+{
+    for (uint64_t before = 0; revision != before;) {
+        before = revision;
+        for (const struct range *range = ranges; range < ranges + range_count; range++)
+            if (!range->is_snapshot && range->first <= revision && range->last > revision &&
+                is_of(range, location, cluster))
+                revision = range->last;
+    }
+    return revision;
+}
+
+uint64_t shipping_newest(const char *location, struct cluster_id cluster)
+{
+    uint64_t highest = 0;
+
+    for (const struct range *range = ranges; range < ranges + range_count; range++)
+        if (range->is_snapshot && range->last > highest && is_of(range, location, cluster))
+            highest = range->last;
+    return shipping_reach(location, cluster, highest);
+}
+
+/* A running shipper continues after the revisions that were lost. */
+void shipping_lose(const char *location, int64_t kept_until_ms)
+{
+    for (struct range *range = ranges; range < ranges + range_count; range++) {
+        if (range->stored_at_ms <= kept_until_ms || strcmp(range->location, location) != 0)
+            continue;
+        range->first = range->last;
+        range->is_snapshot = false;
+    }
 }
 
 /* Follows the segments backwards, until a snapshot lies within them. */
@@ -60,8 +98,7 @@ static bool is_restorable(const char *location, struct cluster_id cluster, uint6
     for (uint64_t lowest = revision, before = 0; lowest != before;) {
         before = lowest;
         for (const struct range *range = ranges + range_count; range-- > ranges;) {
-            if (!cluster_id_equals(range->cluster, cluster) || range->first > revision || range->last < lowest ||
-                strcmp(range->location, location) != 0)
+            if (range->first > revision || range->last < lowest || !is_of(range, location, cluster))
                 continue;
             if (range->is_snapshot)
                 return true;
@@ -80,7 +117,7 @@ void shipping_start(const struct caller *caller, struct cluster_id cluster, uint
         rules_broken("R11: slot %d starts a watch far behind, at revision %" PRIu64, caller->slot, after);
     shippers[caller->slot] = (struct shipper){
         .news.is_running = true,
-        .range = add_range((struct range){caller->pod->settings.snapshot_to, cluster, after, after, false}),
+        .range = add_range((struct range){caller->pod->settings.snapshot_to, cluster, after, after, false, 0}),
         .agent_life = caller->pod->agent_life,
         .etcd_started_at_ms = etcd->started_at_ms,
         .upload_at_ms = sim_now_ms()};
@@ -126,8 +163,10 @@ static void run_shipper(int slot, struct shipper *shipper)
         return;
     }
     revision = etcd_revision(etcd_data(slot));
-    if (revision > shipper->range->last)
+    if (revision > shipper->range->last) {
         news->shipped = shipper->range->last = revision;
+        shipper->range->stored_at_ms = sim_now_ms();
+    }
     news->is_running = !shipper->is_ending;
 }
 
@@ -139,7 +178,8 @@ static void check_claim(int slot)
 
     if (progress->has_diverged)
         rules_broken("R11: slot %d takes the backup for another history's", slot);
-    if (progress->restorable == 0 || is_restorable(location, status->cluster, progress->restorable))
+    if (progress->restorable == 0 || locations_may_have_lost(status->cluster, progress->restorable) ||
+        is_restorable(location, status->cluster, progress->restorable))
         return;
     backups_scan(pod_set(slot));
     if (!is_restorable(location, status->cluster, progress->restorable))
@@ -150,7 +190,7 @@ static void check_claim(int slot)
 /* Settled: one shipper runs, and all pods report a revision as restorable that was new at the previous such moment. */
 static void check_site(const struct sim_set *site, struct site_watch *watch)
 {
-    int serving = sim_is_calm ? backup_rules_serving_slot(site) : -1;
+    int serving = sim_is_calm && !locations_are_being_repaired() ? backup_rules_serving_slot(site) : -1;
     unsigned running = 0, ready = 0, behind = 0;
     int grace_ms;
 

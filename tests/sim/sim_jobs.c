@@ -1,4 +1,5 @@
-/* The jobs of a sidecar. `snapshot` and `apply-users` are the real commands, and shipping.c models `ship`. */
+/* The jobs of a sidecar. `snapshot` and `apply-users` are the real commands. shipping.c models `ship`, and
+ * locations.c runs `check-location`. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,8 @@
 static struct pod_command *snapshots[SLOTS], *user_passes[SLOTS];
 
 static bool is_shipper(const struct job *job) { return strcmp(job->command, "ship") == 0; }
+
+static bool is_check(const struct job *job) { return strcmp(job->command, "check-location") == 0; }
 
 /* NULL for a job that is not simulated as a command. */
 static struct pod_command **command_of(const struct caller *caller, const struct job *job)
@@ -29,6 +32,10 @@ static bool start(void *self, const struct job *job, const char *const arguments
     (void)limit_ms;
     if (is_shipper(job)) {
         shipping_start(caller, (struct cluster_id){strtoull(arguments[1], NULL, 16)}, strtoull(arguments[2], NULL, 10));
+        return true;
+    }
+    if (is_check(job)) {
+        locations_start_check(caller->slot, (struct cluster_id){strtoull(arguments[1], NULL, 16)});
         return true;
     }
     if (command == NULL)
@@ -70,6 +77,8 @@ static enum job_state poll_job(void *self, const struct job *job, const json_t *
     *result = NULL;
     if (is_shipper(job))
         state = shipping_poll(caller->slot, result, err);
+    else if (is_check(job))
+        state = locations_poll_check(caller->slot, result, err);
     else if (command != NULL && *command != NULL)
         state = poll_command(command, result, err);
     *out_result = *result;
