@@ -27,8 +27,33 @@ kept_pods() { # REPLICAS
     } | paste -sd, -
 }
 
+source_setting() { # NAME
+    local variable="[?(@.name==\"usher\")].env[?(@.name==\"USHER_$1\")].value"
+    statefulset_field source "{.spec.template.spec.initContainers$variable}{.spec.template.spec.containers$variable}" ||
+        fail "cannot read the StatefulSet $from_set; see kubectl's error above. Nothing was changed."
+}
+
+# Prints the source's backup location if its backups are encrypted. Its data must then not reach this machine by default.
+encrypted_location() {
+    local recipients location
+    recipients=$(source_setting SNAPSHOT_RECIPIENTS) || exit
+    [ -n "$recipients" ] || return 0
+    location=$(source_setting SNAPSHOT_TO) || exit
+    is_location "$location" ||
+        fail "the source encrypts its snapshots, but has no backup location. Add --snapshot FILE for an unencrypted one on this machine, or --snapshot none. Nothing was changed." 3
+    say "$location"
+}
+
+# Prints the snapshot's name. Call it in a subshell: the exit handlers must see the real target.
+# shellcheck disable=SC2046 # one word for each pod
+save_at_source() { # LOCATION
+    local to=$from to_set=$from_set to_space=$from_space
+    enter $(ready_pods source | cut -d/ -f1) && call_agent snapshot "$1" </dev/null >&2 && json_field "$answer" place
+}
+
 prepare() {
-    local file=${snapshot:-etcd-before-the-move-$(date +%Y%m%d-%H%M%S).db}
+    local file=${snapshot:-etcd-before-the-move-$(date +%Y%m%d-%H%M%S).db} location=''
+    [ -n "$snapshot" ] || location=$(encrypted_location) || exit
     [ -z "$snapshot" ] || [ "$file" = none ] || check_snapshot_file "$file"
     warn_of_smaller_revision "${members:-$(statefulset_field source '{.spec.replicas}')}"
     say "  checks: etcd-usher preflight${ignored_checks:+ --ignore-checks=$ignored_checks}"
@@ -38,7 +63,13 @@ prepare() {
         3) fail "a preflight check failed; see above. Nothing was changed. Fix the cause, or override the check with --ignore-checks=NAME (not possible for quorum, versions and cluster identity)." 3 ;;
         *) fail "the preflight checks could not run, so quorum, versions and cluster identity are not checked. Nothing was changed." ;;
     esac
-    if [ "$file" != none ]; then
+    if [ -n "$location" ]; then
+        say "  snapshot: $location"
+        progress "saving an encrypted snapshot"
+        make_scratch
+        [ -n "$dry" ] || saved_snapshot=$(save_at_source "$location") ||
+            fail "the snapshot failed, so the migration did not start. Nothing was changed. To save an unencrypted one on this machine instead, add --snapshot FILE."
+    elif [ "$file" != none ]; then
         say "  snapshot: $file"
         progress "downloading the snapshot"
         [ -n "$dry" ] || take_snapshot "$file" || fail "the snapshot failed, so the migration did not start. Nothing was changed."

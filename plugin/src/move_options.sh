@@ -21,7 +21,8 @@ examples:
 flags:
   --members N                  the number of target members (default: as many as the source has)
   --clients ask|moved          moved: all clients use the target, so do not ask (default: ask)
-  --snapshot FILE              the snapshot file, or none (default: etcd-before-the-move-TIME.db)
+  --snapshot FILE              the snapshot file, or none (default: etcd-before-the-move-TIME.db,
+                               or the source's backup location if its backups are encrypted)
   --keep N                     first compact all but the last N revisions (default: no compaction)
   --ignore-checks NAMES        continue even if these preflight checks fail (comma-separated)
   --back                       roll back: add the source's members again, and remove the target's

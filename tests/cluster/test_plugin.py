@@ -3,6 +3,7 @@ import functools
 import hashlib
 import re
 import signal
+import subprocess
 import time
 
 import pytest
@@ -112,6 +113,31 @@ def test_what_was_cut_off_is_no_success(person, tmp_path):
 
     said, scaled = person({"move": [0, 9, -2, -30]}, "--snapshot=none")
     assert "no response from etcd-usher" in said and not scaled, said
+
+
+@pytest.mark.one_version
+def test_an_encrypted_source_leaves_no_plain_snapshot(bed, context, tmp_path):
+    source, = bed.grow(bed.set(1))
+    west, east = context("west", [source]), context("east")
+    east.pods = [bed.pod("etcd-0", "east", join=[source])]
+    location, key = tmp_path / "backups", tmp_path / "backup.key"
+    location.mkdir()
+    subprocess.run(["age-keygen", "-o", key], check=True, capture_output=True)
+    west.env = west.template_env = {"USHER_SNAPSHOT_RECIPIENTS": re.search(r"age1\w+", key.read_text())[0]}
+    commands = []
+
+    def end_after_the_snapshot(verb, arguments):
+        commands.append(arguments[arguments.index("--") + 2:] if verb == "exec" else [verb])
+        return (1, b"", b"the test ends here\n") if agent_command(verb, arguments) == "shrink" else None
+    west.kubectl.intercept = east.kubectl.intercept = end_after_the_snapshot
+    refused = start_move(east).wait()
+    assert refused.code == 3 and "--snapshot FILE" in refused.output, refused.output
+
+    west.env["USHER_SNAPSHOT_TO"] = f"file:{location}"
+    output = start_move(east, "-o", "json").wait().output
+    saved, = location.iterdir()
+    assert saved.read_bytes().startswith(b"age-encryption.org") and f'"snapshot":"file:{saved}"' in output, output
+    assert ["snapshot", "-"] not in commands
 
 
 def test_names_that_the_old_side_does_not_know(person):

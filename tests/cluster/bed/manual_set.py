@@ -17,6 +17,7 @@ class ManualSet:
     replicas, annotations  of the StatefulSet
     has_agent              whether the pod template has the agent's container; set it before show()
     env                    further variables of the commands that run in its pods
+    template_env           the variables that the pod template shows
     programs               the folder of another build, whose agent runs those commands
     objects                all other objects, by resource and name
     """
@@ -24,6 +25,7 @@ class ManualSet:
     def __init__(self, bed, namespace, pods):
         self.namespace, self.pods, self.uid = namespace, list(pods), str(uuid.uuid4())
         self.replicas, self.annotations, self.has_agent, self.env, self.programs, self.objects = len(self.pods), {}, True, {}, None, {}
+        self.template_env = {}
         self.folder = bed.folder / f"{namespace}-control-plane-{self.uid}"
         self.folder.mkdir()
         # All sites have this Service, so the plugin publishes no DNS names.
@@ -46,7 +48,7 @@ class ManualSet:
         self.add({"kind": "Node", "metadata": {"name": name}, "status": {"conditions": [{"type": "Ready", "status": ready}]}})
 
     def _template(self):
-        return pod_template({}) if self.has_agent else {"spec": {"containers": [{"name": "etcd"}]}}
+        return pod_template(self.template_env) if self.has_agent else {"spec": {"containers": [{"name": "etcd"}]}}
 
     # -- what kubectl uses --
     def names(self, resource):
