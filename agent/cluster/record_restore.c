@@ -96,7 +96,7 @@ int64_t set_record_restore_patience_ms(const struct set_record *record, int64_t 
         return INT64_MAX;
     if (request->state == REQUEST_PENDING)
         return STOP_PATIENCE_MS + 2 * etcd_request_timeout_ms(election_timeout_ms);
-    for (size_t i = 0; i < record->slot_count; i++)
+    for (size_t i = 0; i < record->slot_count && !record->has_migrated_away; i++)
         if (record->slots[i].has_left && strcmp(record->slots[i].name, request->slot) == 0 &&
             restore_request_find(request, request->slot) != NULL) /* it was a member when the request was made */
             return 0;

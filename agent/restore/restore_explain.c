@@ -336,6 +336,41 @@ static void explain_partial_listing(struct message *out)
                       "newer writes, add --allow-older");
 }
 
+static bool is_at_another_site(const struct restore_facts *facts, size_t index)
+{
+    return !facts->members.of[index].is_ours;
+}
+
+static bool responds_at_another_site(const struct restore_facts *facts, size_t index)
+{
+    return is_at_another_site(facts, index) && facts->members.of[index].presence >= PRESENCE_ETCD_ONLY;
+}
+
+static void explain_migration(struct message *out, const struct restore_facts *facts)
+{
+    char members[MESSAGE_BYTES];
+
+    message_set(out, "this cluster has migrated away, so a restore here could create a second one");
+    if (list_members(facts, responds_at_another_site, ", ", members)[0] != '\0') {
+        message_seen(out, "the migration's target responds: %s", members);
+        message_next(out, "run the command at the target. To restore here instead, stop the target's pods first");
+    } else if (facts->mode == RESTORE_BY_JOINING) {
+        message_next(out, "to return to this site, use `kubectl usher migrate --back`");
+    } else if (list_members(facts, is_at_another_site, ",", members)[0] != '\0') {
+        message_seen(out, "the migration's target does not respond, but it may only be unreachable from here");
+        if (facts->mode == RESTORE_FROM_VOLUME)
+            message_seen(out, ". The volumes here lack all writes since the migration, so prefer a later snapshot");
+        message_next(out,
+                     "if the target still exists, run the command there. If it is permanently lost, run the same "
+                     "command with --gone=%s",
+                     members);
+    } else {
+        message_seen(out, "the set record names no member of the migration's target");
+        message_next(out, "run the command at the target. If that is lost, create a new cluster from the snapshot "
+                          "under another name (docs/backup-restore.md)");
+    }
+}
+
 /* While a restore takes its usual time, there is nothing for the user to do. */
 static bool is_ordinary_wait(const struct restore_run *run, const struct restore_decision *decision)
 {
@@ -348,6 +383,10 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
 
     if (reason == REASON_RESCUE_UNREAD && decision->slot == NULL) {
         explain_unread_set(out);
+        return;
+    }
+    if (reason == REASON_MOVED_AWAY) {
+        explain_migration(out, &run->facts);
         return;
     }
     if (reason == REASON_RESTORE_OLDER && run->facts.has_partial_listing && restore_newer_source(&run->facts) == NULL) {

@@ -142,6 +142,17 @@ static void recognize_our_pods(const struct restore_run *run, bool out[ASKED_VOL
     }
 }
 
+/* Before a migration's source has pods, its own former URLs may look like the target's, and be suggested for --gone.
+ * So only a pod name excludes one of its pods. */
+static bool names_no_target_member(const struct restore_members *members, const char *url_or_id)
+{
+    struct member_id id = {0};
+    size_t matches = admin_find_member(&members->list, url_or_id, &id);
+
+    return matches == 0 ||
+           (matches == 1 && members->of[member_list_find(&members->list, id) - members->list.members].is_ours);
+}
+
 static bool mark_gone(struct restore_run *run, const char *name_or_id, struct usher_error *err)
 {
     struct restore_members *members = &run->facts.members;
@@ -151,6 +162,8 @@ static bool mark_gone(struct restore_run *run, const char *name_or_id, struct us
     size_t ours = restore_members_find(members, name_or_id);
     struct member_id id = ours < members->list.count ? members->list.members[ours].id : (struct member_id){0};
 
+    if (record->has_migrated_away && !member_id_is_known(id) && names_no_target_member(members, name_or_id))
+        return true;
     /* Our own pod comes first: at another site, its name may be a host name. */
     if (!member_id_is_known(id) && admin_find_member(&members->list, name_or_id, &id) != 1) {
         /* After a restore the lost members are in no list, and the same command must still be accepted. */
@@ -205,7 +218,7 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
     facts->live_revision = cluster_view_revision(&usher->view, usher->record.cluster);
     facts->volumes.live = facts->live_revision > 0 ? LIVE_REACHABLE : LIVE_NO_QUORUM;
     rescue_gather(answers.volumes, answers.count, &usher->record, &facts->volumes);
-    if (facts->live_revision == 0 && facts->volumes.listed_count == 0)
+    if (facts->live_revision == 0 && (facts->volumes.listed_count == 0 || usher->record.has_migrated_away))
         observe_wanted_pods(run);
     restore_members_gather(&usher->record, &usher->view, &facts->volumes, &answers, &run->wanted, &facts->members);
     restore_sources_gather(&facts->volumes, &usher->record, &facts->sources);

@@ -212,6 +212,17 @@ check_in_helper_pod() {
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
 }
 
+# The pods of a migration's source would rejoin a target that still runs, so they are not started before this check.
+check_target_is_lost() {
+    start_helper_pod helper_pod_manifest
+    container=usher pod=$helper_pod
+    if ! is_first_release; then
+        call_restore --dry-run --from-volume </dev/null >/dev/null || fail "no response from etcd-usher in $pod: $answer_text"
+        [ "$(answer_word reason)" != moved-away ] || { say "$answer_text"; handle_answer; }
+    fi
+    delete_helper_pod
+}
+
 # With -o json: the agent's last answer, with "ok" for the command as a whole.
 set_restore_result() {
     local ok=false
@@ -275,7 +286,11 @@ restore_command() {
     if ! find_restore_pod; then
         [[ -z $gone || -z $(pods_of target) || -n $(usable_pods) ]] ||
             fail "--gone excludes all pods of $to_set, but the $command needs one. Start a pod, with a new volume if its own is lost, and remove it from --gone. $state" 3
-        [ -z "$what" ] || check_in_helper_pod
+        if [ -n "$what" ]; then
+            check_in_helper_pod
+        elif has_migrated_away; then
+            check_target_is_lost
+        fi
         wake
         await_restore_pod
     fi

@@ -44,6 +44,56 @@ def test_a_migrated_source_terminates_after_its_cluster_was_restored(bed, deploy
     wait_until(lambda: not west.running, "the pod has terminated long before its grace period ends", 60)
 
 
+def migrate(bed, deploy, west_size):
+    west, east = deploy_two_sites(bed, deploy, west_size, 1)
+    put_on_disk(west.pods + east.pods, "before-the-migration")
+    west.annotations["etcd-usher.io/members"] = str(west_size)
+    while west.replicas > 0:
+        west.replicas -= 1
+        wait_until(lambda: len(west.running) == west.replicas, "the pod has terminated")
+    assert west.record["moved-away"] == "true"
+    put(east.pods[0], "after-the-migration")
+    west.kubectl.allowed_changes = {"scale"}
+    return west, east
+
+
+def advised_gone(refused):
+    assert refused.outcome == (3, "moved-away"), refused.output
+    return re.search(r"--gone=\S+", refused.output)[0]
+
+
+@pytest.mark.slow
+def test_the_source_of_a_migration_replaces_its_lost_target(bed, deploy):
+    west, east = migrate(bed, deploy, 2)
+    restore = ("restore", "--from", save_snapshot(east, "snapshot.db"), "--yes")
+    original = Cluster.of(east.pods[0])
+    refused = west.kubectl.usher(*restore, f"--gone={east.pods[0].client}")
+    assert refused.outcome == (3, "moved-away") and "--gone" not in refused.output and west.replicas == 0, refused.output
+
+    east.lose_nodes(*east.pods)
+    gone = advised_gone(west.kubectl.usher(*restore))
+    assert west.replicas == 0
+    assert west.kubectl.usher(*restore, gone).outcome == COMPLETE
+    restored = assert_replaced(original, west.pods, has=["before-the-migration", "after-the-migration"])
+    assert all(is_archived(pod, "before-the-migration") for pod in west.pods) and west.record["moved-away"] == "false"
+
+    east.return_nodes(*east.pods)
+    east.wait_ready()
+    assert east.kubectl.usher("restore", "--join", "--yes").outcome == COMPLETE
+    assert assert_replaced(original, west.pods + east.pods, has=["accepted"]).id == restored.id
+
+
+@pytest.mark.slow
+def test_the_source_of_a_migration_is_rescued_after_its_target_was_lost(bed, deploy):
+    west, east = migrate(bed, deploy, 2)
+    original = Cluster.of(east.pods[0])
+    assert west.kubectl.usher("rescue", "--yes").outcome == (3, "moved-away") and west.replicas == 0
+    east.lose_nodes(*east.pods)
+    gone = advised_gone(west.kubectl.usher("rescue", "--yes"))
+    assert west.kubectl.usher("rescue", gone, "--yes").outcome == COMPLETE
+    assert_replaced(original, west.pods, has=["before-the-migration"], lacks=["after-the-migration"])
+
+
 def test_rollback_of_two_healthy_sites(bed, deploy):
     """The procedure of docs/across-clusters.md. The site that bootstraps is the one whose settings say bootstrap=never."""
     west, east = deploy_two_sites(bed, deploy, 1, 1)

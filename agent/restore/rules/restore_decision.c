@@ -526,6 +526,20 @@ static struct restore_decision decide_new_restore(const struct restore_facts *fa
     return decision.step == STEP_STAGE && facts->is_staged ? check_staged(facts) : decision;
 }
 
+static bool may_serve_elsewhere(const struct restore_facts *facts, size_t index)
+{
+    const struct member_facts *member = &facts->members.of[index];
+
+    return !member->is_ours && (!member->is_gone || responds(member));
+}
+
+/* A migration's source often cannot reach its target afterwards, so only the user can tell that the target is lost. */
+static bool is_target_lost(const struct restore_facts *facts)
+{
+    return facts->mode != RESTORE_BY_JOINING && find(facts, is_at_another_site) != NULL &&
+           find(facts, may_serve_elsewhere) == NULL;
+}
+
 struct restore_decision restore_decide(const struct restore_facts *facts)
 {
     const struct set_record *record = facts->local != NULL ? facts->local->record : NULL;
@@ -537,7 +551,7 @@ struct restore_decision restore_decide(const struct restore_facts *facts)
         return step(facts->is_wait_over ? STEP_REFUSE : STEP_WAIT, REASON_RECORD_NOT_READABLE, NULL);
     if (!cluster_id_is_known(restore_target_cluster(record)))
         return refuse(REASON_RESTORE_NO_CLUSTER);
-    if (record->has_migrated_away)
+    if (record->has_migrated_away && !is_target_lost(facts))
         return refuse(REASON_MOVED_AWAY);
     decision = restore_with_earlier_request(facts);
     return decision.step != STEP_UNKNOWN ? decision : decide_new_restore(facts);

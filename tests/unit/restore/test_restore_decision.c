@@ -138,7 +138,12 @@ static void similar_folder(void) { facts.folder = "s3://backups/we"; }
 static void other_snapshot(void) { bench->facts.snapshot.sha256[0] = '0', facts.chosen.name[18] = 'x'; }
 static void unreadable_record(void) { bench->record.state = RECORD_UNREADABLE; }
 static void empty_record(void) { bench->record = (struct set_record){.state = RECORD_EMPTY}; }
-static void migrated_away(void) { bench->record.has_migrated_away = true; }
+static void migrated_away(void) { (void)set_record_note_migrated(&bench->record); }
+static void migrated_east(void)
+{
+    migrated_away();
+    bench_set(bench->record.endpoints[bench->record.endpoint_count++], URL_BYTES, urls[EAST]);
+}
 static void small_quota(void) { bench->facts.quota_bytes = 1; }
 static void old_etcd(void) { bench->facts.etcd_version[2] = '5'; }
 static void newer_volume(void) { report_data(0, SCENE_REVISION + 1); }
@@ -286,7 +291,17 @@ static const struct row {
     {"no record", {unreadable_record}, STEP_REFUSE, REASON_RECORD_NOT_READABLE},
     {"no record yet", {unreadable_record, still_waiting}, STEP_WAIT, REASON_RECORD_NOT_READABLE},
     {"no cluster", {empty_record}, STEP_REFUSE, REASON_RESTORE_NO_CLUSTER},
-    {"the source of a finished migration", {migrated_away}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"a migration to an unknown target", {migrated_away}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"a migration's target is silent", {migrated_east, unstaged, allow_older}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"a migration's target is lost", {migrated_east, east_is_gone}, PASSES},
+    {"the source's volumes are rescued", {migrated_east, east_is_gone, rescue}, PASSES},
+    {"--gone against a target that responds", {migrated_east, east_is_gone, east_runs}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"--join at a migration's source", {migrated_east, east_is_gone, join}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"the source's pods are checked",
+     {migrated_east, east_is_gone, third_is_full},
+     STEP_REFUSE,
+     REASON_RESTORE_NO_SPACE},
+    {"the source's volumes are newer", {migrated_east, east_is_gone, newer_volume}, STEP_REFUSE, REASON_RESTORE_OLDER},
     {"the quota, before the members", {small_quota, third_is_unresponsive}, STEP_REFUSE, REASON_RESTORE_UNUSABLE},
     {"the version", {old_etcd}, STEP_REFUSE, REASON_SNAPSHOT_TOO_NEW},
     {"a newer volume", {newer_volume}, STEP_REFUSE, REASON_RESTORE_OLDER},

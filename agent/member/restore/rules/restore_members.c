@@ -137,6 +137,8 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
             if (url_equals(view->endpoints[k].address, answers->urls[i]) &&
                 cluster_id_equals(view->endpoints[k].cluster, record->cluster))
                 id = view->endpoints[k].member;
+        if (record->has_migrated_away && answers->is_our_pod[i])
+            continue;
         if (!is_recorded || is_accounted_for(out, record->cluster, volume) ||
             member_list_find(&out->list, id) != NULL || (member = add(out, NULL, id)) == NULL)
             continue;
@@ -194,14 +196,24 @@ static struct member_id member_in_slot(const struct set_record *record, const st
     return slot->id;
 }
 
+/* The members of a migration's source have all left. Its pods still take part in a restore there. */
+static bool takes_part(const struct set_record *record, const struct record_slot *slot,
+                       const struct wanted_pods *wanted)
+{
+    for (size_t i = 0; i < wanted->count && record->has_migrated_away; i++)
+        if (strcmp(wanted->names[i], slot->name) == 0)
+            return true;
+    return !slot->has_left;
+}
+
 static void add_our_slots(const struct set_record *record, const struct cluster_view *view,
                           const struct member_list *list, const struct agent_answers *answers,
-                          struct restore_members *out)
+                          const struct wanted_pods *wanted, struct restore_members *out)
 {
     for (size_t i = 0; i < record->slot_count; i++) {
         const struct record_slot *slot = &record->slots[i];
         struct member_id id = member_in_slot(record, slot, answers);
-        if (slot->has_left || !add_slot(out, slot->name, member_list_find(list, id), id))
+        if (!takes_part(record, slot, wanted) || !add_slot(out, slot->name, member_list_find(list, id), id))
             continue;
         out->of[out->list.count - 1].is_empty = slot->is_empty;
         fill_last(out, record->cluster, view, answers);
@@ -257,7 +269,8 @@ void restore_members_gather(const struct set_record *record, const struct cluste
 {
     bool is_live = view->live == LIVE_REACHABLE && cluster_id_equals(view->cluster, record->cluster);
     const struct member_list *list = is_live ? &view->list : &volumes->list;
-    size_t listed = is_live ? list->count : volumes->listed_count;
+    /* A migration's source is checked before and after its pods start. --gone must take the same names both times. */
+    size_t listed = is_live ? list->count : record->has_migrated_away ? 0 : volumes->listed_count;
 
     out->list.count = out->relative_count = 0;
     out->min_revision = 0;
@@ -274,7 +287,7 @@ void restore_members_gather(const struct set_record *record, const struct cluste
         add_abandoned(record, view, answers, out);
         return;
     }
-    add_our_slots(record, view, list, answers, out);
+    add_our_slots(record, view, list, answers, wanted, out);
     for (size_t i = 0; i < listed; i++) {
         struct member_id id = list->members[i].id;
         struct member *member = set_record_has_id(record, id) || member_list_find(&out->list, id) != NULL
@@ -288,6 +301,6 @@ void restore_members_gather(const struct set_record *record, const struct cluste
     }
     if (listed == 0)
         add_wanted(record, view, answers, wanted, out);
-    if (listed == 0 && record->has_others)
+    if (listed == 0 && (record->has_others || record->has_migrated_away))
         add_by_url(record, view, answers, out);
 }

@@ -64,8 +64,9 @@ struct wanted_pods {
 };
 
 /* Lists the record's slots, then the members of other sites: from the member list of `view` or `volumes`, or from the
- * record's endpoints if no list is left. Only then are the wanted pods added that the record does not know. The caller
- * adds is_gone, and refines PRESENCE_UNRESPONSIVE with what the Kubernetes API says. */
+ * record's endpoints if no list is left or the set has migrated away. Only then are the wanted pods added that the
+ * record does not know. The caller adds is_gone, and refines PRESENCE_UNRESPONSIVE with what the Kubernetes API says.
+ */
 void restore_members_gather(const struct set_record *record, const struct cluster_view *view,
                             const struct rescue_facts *volumes, const struct agent_answers *answers,
                             const struct wanted_pods *wanted, struct restore_members *out);
