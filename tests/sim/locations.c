@@ -69,6 +69,7 @@ enum job_state locations_poll_check(int slot, json_t **out_result, struct usher_
     const struct settings *settings = &sim_pods.of[slot].settings;
     const struct store_limits limits = {.deadline = deadline_never()};
     struct check *check = &checks[slot];
+    uint64_t failed_listings = sim_counts.failed_listings;
     struct location_finding finding;
     struct store *store;
     bool is_checked;
@@ -78,6 +79,8 @@ enum job_state locations_poll_check(int slot, json_t **out_result, struct usher_
     check->is_running = false;
     store = open_store(settings->snapshot_to);
     is_checked = location_check(store, &limits, check->cluster, &finding, err);
+    if (is_checked && sim_counts.failed_listings != failed_listings)
+        rules_broken("R12: slot %d takes a listing that failed halfway for a complete one", slot);
     if (is_checked)
         location_add_missing_markers(store, &limits, settings->data_dir);
     store_close(store);
