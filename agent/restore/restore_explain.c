@@ -354,6 +354,9 @@ static void explain_migration(struct message *out, const struct restore_facts *f
     if (list_members(facts, responds_at_another_site, ", ", members)[0] != '\0') {
         message_seen(out, "the migration's target responds: %s", members);
         message_next(out, "run the command at the target. To restore here instead, stop the target's pods first");
+    } else if (facts->members.relative_count > 0) {
+        add_relatives(out, &facts->members);
+        message_next(out, "run the command at the target, which has restored the cluster since");
     } else if (facts->mode == RESTORE_BY_JOINING) {
         message_next(out, "to return to this site, use `kubectl usher migrate --back`");
     } else if (list_members(facts, is_at_another_site, ",", members)[0] != '\0') {

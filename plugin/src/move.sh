@@ -27,20 +27,21 @@ kept_pods() { # REPLICAS
     } | paste -sd, -
 }
 
-source_setting() { # NAME
-    local variable="[?(@.name==\"usher\")].env[?(@.name==\"USHER_$1\")].value"
-    statefulset_field source "{.spec.template.spec.initContainers$variable}{.spec.template.spec.containers$variable}" ||
+of_source_usher() { # FIELD
+    local field="[?(@.name==\"usher\")].$1"
+    statefulset_field source "{.spec.template.spec.initContainers$field}{.spec.template.spec.containers$field}" ||
         fail "cannot read the StatefulSet $from_set; see kubectl's error above. Nothing was changed."
 }
 
 # Prints the source's backup location if its backups are encrypted. Its data must then not reach this machine by default.
+# A command in the pod gets the container's variables, but not its flags.
 encrypted_location() {
-    local recipients location
-    recipients=$(source_setting SNAPSHOT_RECIPIENTS) || exit
-    [ -n "$recipients" ] || return 0
-    location=$(source_setting SNAPSHOT_TO) || exit
-    is_location "$location" ||
-        fail "the source encrypts its snapshots, but has no backup location. Add --snapshot FILE for an unencrypted one on this machine, or --snapshot none. Nothing was changed." 3
+    local variable flags location=''
+    variable=$(of_source_usher 'env[?(@.name=="USHER_SNAPSHOT_RECIPIENTS")].name') && flags=$(of_source_usher args) || exit
+    [[ -n $variable || $flags == *--snapshot-recipients* ]] || return 0
+    [ -z "$variable" ] || location=$(of_source_usher 'env[?(@.name=="USHER_SNAPSHOT_TO")].value') || exit
+    { is_location "$location" && [[ $location != *\$\(* ]]; } ||
+        fail "the source encrypts its snapshots, but its variables name no location for one. Add --snapshot FILE for an unencrypted one on this machine, or take one yourself and add --snapshot none. Nothing was changed." 3
     say "$location"
 }
 

@@ -1,7 +1,7 @@
 # `kubectl usher restore` and `rescue`.
 # `etcd-usher restore` checks, writes one request into the set record, and verifies the result; the agents carry the request out. This part only
 # finds a pod to run it in, and acts on the fields of its JSON answer.
-answer='' answer_text='' last_printed=''
+answer='' answer_text='' last_printed='' after_refusal='Nothing was changed.'
 
 # Prints the S3 credentials that are in the Secret now. They may differ from those that a running pod got at its start.
 current_s3_credentials() {
@@ -134,7 +134,7 @@ handle_answer() {
         fail) exit 1 ;;
         *)
             [ "${what#file:}" = "$what" ] || [ ! -f "${what#file:}" ] || say "To restore the local file of that name, omit \"file:\"."
-            fail "the $command was refused ($(answer_word reason)). Nothing was changed." 3
+            fail "the $command was refused ($(answer_word reason)). $after_refusal" 3
             ;;
     esac
 }
@@ -183,6 +183,23 @@ follow() {
     if [ -z "$dry" ]; then report_success; else say "$answer_text"; fi
 }
 
+# The pods of a migration's source would rejoin a target that still runs, so they are not started before this check.
+check_target_is_lost() {
+    local has_migrated mode=--from-volume
+    has_migrated=$(kubectl_target get configmap "$(record_name)" --ignore-not-found -o 'jsonpath={.data.moved-away}') ||
+        fail "cannot read the set record of $to_set; see kubectl's error above. $state"
+    [ "$has_migrated" = true ] || return 0
+    [ "$action" != --join ] || mode=--join
+    start_helper_pod helper_pod_manifest
+    container=usher pod=$helper_pod
+    if ! is_first_release; then
+        call_restore --dry-run "$mode" </dev/null >/dev/null || fail "no response from etcd-usher in $pod: $answer_text"
+        # The temporary pod has no volume, so this is its answer once the other checks have passed.
+        [ "$(answer_word reason)" = rescue-nothing-left ] || { say "$answer_text"; handle_answer; }
+    fi
+    delete_helper_pod
+}
+
 # Only pods can read and write the volumes.
 wake() {
     local counts full_size
@@ -191,8 +208,10 @@ wake() {
     [ "${counts%%:*}" -eq 0 ] || return 0
     { [ "$full_size" -gt 0 ] && [ -z "$dry" ]; } ||
         fail "$to_set has no pods, and the $command needs them to access the volumes. Scale it up first: $(printed_kubectl target scale statefulset "$to_set" --replicas=N)" 3
+    [ -n "$what" ] || check_target_is_lost
     print_and_run_kubectl target scale statefulset "$to_set" --replicas="$full_size" || fail "cannot scale $to_set; see kubectl's error above"
     state="$to_set was scaled up to $full_size; nothing else was changed."
+    after_refusal=$state
 }
 
 # If no pod is running, a temporary pod with the same settings verifies the snapshot before anything is scaled or
@@ -210,17 +229,6 @@ check_in_helper_pod() {
     fi
     delete_helper_pod
     [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; exit 0; }
-}
-
-# The pods of a migration's source would rejoin a target that still runs, so they are not started before this check.
-check_target_is_lost() {
-    start_helper_pod helper_pod_manifest
-    container=usher pod=$helper_pod
-    if ! is_first_release; then
-        call_restore --dry-run --from-volume </dev/null >/dev/null || fail "no response from etcd-usher in $pod: $answer_text"
-        [ "$(answer_word reason)" != moved-away ] || { say "$answer_text"; handle_answer; }
-    fi
-    delete_helper_pod
 }
 
 # With -o json: the agent's last answer, with "ok" for the command as a whole.
@@ -286,11 +294,7 @@ restore_command() {
     if ! find_restore_pod; then
         [[ -z $gone || -z $(pods_of target) || -n $(usable_pods) ]] ||
             fail "--gone excludes all pods of $to_set, but the $command needs one. Start a pod, with a new volume if its own is lost, and remove it from --gone. $state" 3
-        if [ -n "$what" ]; then
-            check_in_helper_pod
-        elif has_migrated_away; then
-            check_target_is_lost
-        fi
+        [ -z "$what" ] || check_in_helper_pod
         wake
         await_restore_pod
     fi

@@ -536,8 +536,8 @@ static bool may_serve_elsewhere(const struct restore_facts *facts, size_t index)
 /* A migration's source often cannot reach its target afterwards, so only the user can tell that the target is lost. */
 static bool is_target_lost(const struct restore_facts *facts)
 {
-    return facts->mode != RESTORE_BY_JOINING && find(facts, is_at_another_site) != NULL &&
-           find(facts, may_serve_elsewhere) == NULL;
+    return facts->mode != RESTORE_BY_JOINING && facts->members.relative_count == 0 &&
+           find(facts, is_at_another_site) != NULL && find(facts, may_serve_elsewhere) == NULL;
 }
 
 struct restore_decision restore_decide(const struct restore_facts *facts)

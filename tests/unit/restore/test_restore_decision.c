@@ -169,6 +169,11 @@ static void second_is_equal(void) { report_data(1, SCENE_REVISION); }
 static void third_is_lost(void) { third_is_unresponsive(), third_is_gone(); }
 static void third_is_equal(void) { report_data(2, SCENE_REVISION); }
 static void only_third_has_data(void) { lose_volume(0), report_data(2, SCENE_REVISION); }
+static void third_is_recorded_and_in_init(void)
+{
+    third_is_in_init();
+    bench_set(bench->record.endpoints[bench->record.endpoint_count++], URL_BYTES, urls[2]);
+}
 static void all_lost(void) { lose_volume(0); }
 static void set_is_unread(void) { wanted = (struct wanted_pods){.is_unknown = true}; }
 static void east_runs(void) { report_data(EAST, SCENE_REVISION); }
@@ -296,6 +301,8 @@ static const struct row {
     {"a migration's target is lost", {migrated_east, east_is_gone}, PASSES},
     {"the source's volumes are rescued", {migrated_east, east_is_gone, rescue}, PASSES},
     {"--gone against a target that responds", {migrated_east, east_is_gone, east_runs}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"the target was restored since", {migrated_east, east_is_gone, east_succeeds}, STEP_REFUSE, REASON_MOVED_AWAY},
+    {"the source's own URL is not the target's", {migrated_east, east_is_gone, third_is_recorded_and_in_init}, PASSES},
     {"--join at a migration's source", {migrated_east, east_is_gone, join}, STEP_REFUSE, REASON_MOVED_AWAY},
     {"the source's pods are checked",
      {migrated_east, east_is_gone, third_is_full},

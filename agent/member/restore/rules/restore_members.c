@@ -121,6 +121,18 @@ static bool is_accounted_for(const struct restore_members *members, struct clust
     return volume->has_agent && !member_id_is_known(volume->member);
 }
 
+/* Both sites of a migration may share a DNS zone, and differ only in their ordinals. */
+static bool names_a_slot(const struct set_record *record, const char *url)
+{
+    const struct url_parts parts = url_split(url);
+    size_t length = strcspn(parts.host.start, ".:/");
+
+    for (size_t i = 0; i < record->slot_count; i++)
+        if (strlen(record->slots[i].name) == length && strncmp(record->slots[i].name, parts.host.start, length) == 0)
+            return true;
+    return false;
+}
+
 /* No remaining volume has a member list, so any recorded URL not accounted for may be another site's member. */
 static void add_by_url(const struct set_record *record, const struct cluster_view *view,
                        const struct agent_answers *answers, struct restore_members *out)
@@ -137,7 +149,7 @@ static void add_by_url(const struct set_record *record, const struct cluster_vie
             if (url_equals(view->endpoints[k].address, answers->urls[i]) &&
                 cluster_id_equals(view->endpoints[k].cluster, record->cluster))
                 id = view->endpoints[k].member;
-        if (record->has_migrated_away && answers->is_our_pod[i])
+        if (record->has_migrated_away && answers->is_our_pod[i] && names_a_slot(record, answers->urls[i]))
             continue;
         if (!is_recorded || is_accounted_for(out, record->cluster, volume) ||
             member_list_find(&out->list, id) != NULL || (member = add(out, NULL, id)) == NULL)
