@@ -105,6 +105,7 @@ def bench_history(table, wanted, quick):
             ages.measure(table, bed, "r", 1 if quick else 5)
     if "s" in wanted:
         shipping.shipping(table, fresh_bed, "s", 2 if quick else 12)
+        shipping.interruptions(table, fresh_bed, "s", 30 if quick else 600)
     if "t" in wanted:
         with fresh_bed("3.6") as bed:
             undelete.measure(table, bed, "t", 10_000 if quick else 100_000)

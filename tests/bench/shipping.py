@@ -57,7 +57,7 @@ from bed.bed import USHER  # noqa: E402
 from bed.process import wait_until  # noqa: E402
 from history_workload import restored, state_at  # noqa: E402
 from measure import Run, percentile  # noqa: E402
-from s3_server import KEY, S3Server  # noqa: E402
+from s3_server import KEY, Refusal, S3Server  # noqa: E402
 
 LOCATION = "s3://backups/etcd"
 
@@ -124,6 +124,16 @@ def kill_the_shipper(pods):
     return [took_ms for _, took_ms, _ in writes], sum(changes(pod)["gaps"] for pod in others) - before
 
 
+def lost_writes(bed, s3, writes):
+    """The acknowledged writes that a restore of the newest change lacks."""
+    file = bed.folder / "restored.db"
+    file.unlink(missing_ok=True)
+    Run([USHER, "snapshot", LOCATION, f"--write={file}"], s3.env(KEY))
+    with restored(bed, file) as address:
+        keys = state_at(address).keys
+    return [write for write in writes if write[2].encode() not in keys]
+
+
 def lose_all_volumes(bed, pods, s3):
     """Returns the age in seconds of the oldest acknowledged write that is not restored."""
     await_shipper(pods)
@@ -136,21 +146,61 @@ def lose_all_volumes(bed, pods, s3):
             pod.kill()
     for pod in pods:
         pod.lose_volume()
-    file = bed.folder / "restored.db"
-    Run([USHER, "snapshot", LOCATION, f"--write={file}"], s3.env(KEY))
-    with restored(bed, file) as address:
-        keys = state_at(address).keys
     assert min(at for at, _, _ in writes) < lost_at - 2 * INTERVAL_S
-    return max((lost_at - at for at, _, key in writes if key.encode() not in keys), default=0)
+    return max((lost_at - at for at, _, _ in lost_writes(bed, s3, writes)), default=0)
+
+
+def backed_up_pods(bed, s3):
+    pods = bed.set(3, leave="asked")
+    for pod in pods:
+        pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "6h", "USHER_SNAPSHOT_TO": LOCATION, **s3.env()}
+    return bed.grow(pods)
+
+
+def store_outage(table, figure, pods, s3, seconds):
+    s3.refuse = Refusal(503, "ServiceUnavailable", "the store is switched off")
+    with loading(pods, seconds) as writes:
+        pass
+    s3.refuse, returned_at = None, time.monotonic()
+    await_shipper(pods)
+    table.add(figure, f"store down for {seconds} s: writes a second", [len(writes) / seconds])
+    table.add(figure, "seconds until the backup has caught up", [time.monotonic() - returned_at])
+    listed = subprocess.run([USHER, "snapshot", LOCATION, "--list", "--output=json"], env=s3.env(KEY), capture_output=True, check=True)
+    gaps = len(json.loads(listed.stdout)["changes"]["gaps"])
+    table.add(figure, "gaps after that outage", [gaps], value=gaps, goal=0)
+    return writes
+
+
+def orderly_stop(table, figure, pods):
+    """Stops all members under load, in the kubelet's order."""
+    with loading(pods, 10 * INTERVAL_S) as writes:
+        time.sleep(1.9 * INTERVAL_S)
+        for pod in pods:
+            pod.etcd.signal(signal.SIGTERM)
+        for pod in pods:
+            pod.etcd.wait(60)
+        stopped_at = time.monotonic()
+        for pod in pods:
+            pod.sidecar.signal(signal.SIGTERM)
+        for pod in pods:
+            pod.sidecar.wait(60)
+        table.add(figure, "orderly stop: seconds from etcd's exit to the last agent's", [time.monotonic() - stopped_at])
+    return writes
+
+
+def interruptions(table, fresh_bed, figure, outage_s):
+    with fresh_bed("3.6") as bed, contextlib.closing(S3Server(bed.address(200))) as s3:
+        pods = backed_up_pods(bed, s3)
+        switch(pods, True)
+        writes = store_outage(table, figure, pods, s3, outage_s) + orderly_stop(table, figure, pods)
+        lost = len(lost_writes(bed, s3, writes))
+        table.add(figure, f"writes lost in the outage and the stop, of {len(writes):,}", [lost], value=lost, goal=0)
 
 
 def shipping(table, fresh_bed, figure, times):
     seconds, ours, theirs = 2 * INTERVAL_S, [], []
     with fresh_bed("3.6") as bed, contextlib.closing(S3Server(bed.address(200))) as s3:
-        pods = bed.set(3, leave="asked")
-        for pod in pods:
-            pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "6h", "USHER_SNAPSHOT_TO": LOCATION, **s3.env()}
-        bed.grow(pods)
+        pods = backed_up_pods(bed, s3)
         latencies(pods, INTERVAL_S / 2)  # the first writes also grow the database file
         for number in range(times):
             for is_on in (False, True) if number % 2 == 0 else (True, False):
