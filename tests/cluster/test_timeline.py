@@ -63,9 +63,10 @@ class History:
         values = key, record.create_revision, record.mod_revision, record.version, record.value, record.lease
         return lease + field(4, b"".join(field(number, value) for number, value in enumerate(values, 1)))
 
-    def segment(self, first, last, cluster, delay):
+    def segment(self, first, last, cluster, delay, is_late=False):
         revisions = {revision: self.changes(revision) for revision in range(first, last + 1)}
-        body = b"".join(field(3, int((time_of(revision) + delay).timestamp() * 1000)) + b"".join(changes) for revision, changes in revisions.items())
+        times = {revision: field(3, int((time_of(revision) + delay).timestamp() * 1000)) * (2 if is_late else 1) for revision in revisions}
+        body = b"".join(times[revision] + b"".join(changes) for revision, changes in revisions.items())
         return gzip.compress(field(1, 1) + field(2, cluster) + body + field(8, sum(map(len, revisions.values()))))
 
 
@@ -81,11 +82,11 @@ class Location:
         path.write_bytes(self.history.snapshots[revision])
         return path
 
-    def add_segment(self, first, last, cluster=CLUSTER, delay_s=0):
+    def add_segment(self, first, last, cluster=CLUSTER, delay_s=0, is_late=False):
         delay = datetime.timedelta(seconds=delay_s)
         path = self.folder / f"changes-{cluster:016x}" / f"{first:019}-{last:019}-{time_of(last) + delay:%Y%m%dT%H%M%SZ}.gz"
         path.parent.mkdir(exist_ok=True)
-        path.write_bytes(self.history.segment(first, last, cluster, delay))
+        path.write_bytes(self.history.segment(first, last, cluster, delay, is_late))
         return path
 
     def fill(self):
@@ -161,6 +162,18 @@ def test_duplicates_and_overlaps_change_nothing(location):
     truncate(segments[21])
     result = location.write("--to-revision=47")
     assert result["sha256"] == expected and segments[21].name in result["text"]
+
+
+def test_a_measured_time_is_shown_although_a_backlog_was_uploaded_first(location):
+    def shown():
+        done = location.run("changes", f"--from={location.text}", f"--data-dir={location.out.parent}", f"--from-revision={BASE + 1}")
+        assert done.returncode == 0, done.stderr
+        return done.stdout, location.write("--to-revision=15").get("time")
+    location.add_snapshot(BASE)
+    location.add_segment(BASE + 1, LAST)
+    expected = shown()
+    location.add_segment(BASE + 1, 20, delay_s=5, is_late=True)
+    assert shown() == expected and expected[1] == "2024-02-29T12:00:03.750Z"
 
 
 def flip_a_bit(path):

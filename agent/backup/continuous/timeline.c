@@ -152,6 +152,42 @@ static void end(struct backup *backup)
     free(backup);
 }
 
+/* --- times for display -------------------------------------------------------------------------------------------- */
+/* 0 = unknown, or not before `until_ms`. */
+static int64_t time_in_segment(struct backup *backup, struct timeline_segment *segment, uint64_t revision,
+                               int64_t until_ms)
+{
+    struct scan scan = {.target_ms = until_ms};
+    const struct change_sink sink = {&scan, scan_change, NULL};
+    struct usher_error ignored;
+
+    return backup_read_segment(backup, segment, revision, revision, &sink, &ignored) ? scan.time_ms : 0;
+}
+
+/* Like timeline_chain_next(). After a handover, several segments have the next revision, and only one member may have
+ * received it in time. That takes extra reads, so a fold does without it. */
+static struct timeline_segment *next_with_time(struct backup *backup, struct timeline_chain *chain)
+{
+    struct timeline *timeline = &backup->timeline;
+    uint64_t revision = chain->reached + 1;
+    struct timeline_segment *chosen = timeline_chain_next(timeline, chain);
+
+    for (size_t i = chain->cursor; chosen != NULL && i < timeline->segment_count; i++) {
+        struct timeline_segment *other = &timeline->segments[i];
+        if (!cluster_id_equals(other->cluster, chain->cluster) || other->first > revision)
+            break;
+        if (other == chosen || other->last < revision || other->is_unreadable)
+            continue;
+        if (time_in_segment(backup, chosen, revision, INT64_MAX) > 0 || chosen->is_unreadable)
+            break;
+        if (time_in_segment(backup, other, revision, INT64_MAX) > 0) {
+            chain->reached = other->last;
+            return other;
+        }
+    }
+    return chosen;
+}
+
 /* --- the fold ----------------------------------------------------------------------------------------------------- */
 static bool replay_segments(void *self, uint64_t first, uint64_t last, const struct change_sink *sink,
                             struct usher_error *err)
@@ -161,7 +197,8 @@ static bool replay_segments(void *self, uint64_t first, uint64_t last, const str
 
     for (backup->result.segment_count = 0; chain.reached < last; backup->result.segment_count++) {
         uint64_t next = chain.reached + 1;
-        struct timeline_segment *segment = timeline_chain_next(&backup->timeline, &chain);
+        struct timeline_segment *segment =
+            backup->shows_times ? next_with_time(backup, &chain) : timeline_chain_next(&backup->timeline, &chain);
         if (segment == NULL)
             return backup_refuse_replay(backup, next, 0, err);
         if (!backup_read_segment(backup, segment, next, last, sink, err))
@@ -216,13 +253,11 @@ static void read_time(struct backup *backup)
 {
     uint64_t revision = backup->result.revision;
     struct timeline_chain chain = {.cluster = backup->goal.cluster, .reached = revision - 1};
-    struct timeline_segment *segment = timeline_chain_next(&backup->timeline, &chain);
-    struct scan scan = {.target_ms = backup->request.target.time_ms > 0 ? backup->request.target.time_ms : INT64_MAX};
-    const struct change_sink sink = {&scan, scan_change, NULL};
-    struct usher_error ignored;
+    struct timeline_segment *segment = next_with_time(backup, &chain);
+    int64_t target_ms = backup->request.target.time_ms;
 
-    if (segment != NULL && backup_read_segment(backup, segment, revision, revision, &sink, &ignored))
-        backup->result.time_ms = scan.time_ms;
+    if (segment != NULL)
+        backup->result.time_ms = time_in_segment(backup, segment, revision, target_ms > 0 ? target_ms : INT64_MAX);
 }
 
 bool timeline_fetch(const struct timeline_request *request, const char *path, struct timeline_result *out,
@@ -401,7 +436,7 @@ bool timeline_replay(const struct timeline_request *request, struct history_targ
     if (backup == NULL)
         return false;
     snprintf(backup->path, sizeof backup->path, "%s/.usher-history-%ld.db", directory, (long)getpid());
-    backup->hides_copy = true;
+    backup->hides_copy = backup->shows_times = true;
     is_done = backup_open(backup, err) && resolve(backup, from.revision, err) && find_start(backup, from, &start, err);
     unreadable_count = backup->unreadable_count;
     is_done = is_done && replay_from(backup, start.revision, sink, err);

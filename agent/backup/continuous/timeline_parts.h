@@ -21,6 +21,7 @@ struct backup {
     uint64_t window_from, window_end; /* and these, without the end; `window_end` 0 = none */
     char path[PATH_BYTES + 128];      /* of the copy of a snapshot; "" = snapshots are only verified */
     bool hides_copy;                  /* it is unlinked at once, so that a killed command leaves no file */
+    bool shows_times;                 /* a replay then prefers segments with measured times */
     FILE *hidden;                     /* keeps that copy; NULL = none */
     struct timeline_snapshot *copied; /* the snapshot at `path`; NULL = none */
     size_t unreadable_count;          /* of the segments that this use found corrupt or missing */
