@@ -45,9 +45,10 @@ static void describe_foreign(const struct location_facts *facts, const struct st
                  facts->cluster.value, facts->revision, foreign->location,
                  target[0] != '\0' ? "and its segments have" : "has", reached);
     message_next(out,
-                 "if this cluster should have that data, run `kubectl usher restore --from %s%s`. Otherwise set "
+                 "if this cluster should have that data, run `kubectl usher restore --from %s%s%s`. Otherwise set "
                  "--snapshot-to (chart: snapshots.to) to a location of its own",
-                 foreign->location, target);
+                 foreign->location, target,
+                 snapshot_encoding_of(foreign->location) == SNAPSHOT_AGE ? " --decryption-key=KEY_FILE" : "");
 }
 
 static bool judge(struct scheduled_run *run, const struct location_facts *facts, const struct store_entry *entries,

@@ -41,6 +41,14 @@ static void end_command(struct bounded_text *text, const struct settings *settin
     bounded_text_add_c(text, "`");
 }
 
+static bool is_encrypted(const struct settings *settings, const struct restore_source *source)
+{
+    const char *suffix = strrchr(source->name, '.');
+
+    return source->is_continuous ? settings->encoding.recipients[0] != '\0'
+                                 : suffix != NULL && strcmp(suffix, ".age") == 0;
+}
+
 void restore_add_command(struct bounded_text *text, const struct settings *settings,
                          const struct restore_source *source, const char *gone)
 {
@@ -51,6 +59,7 @@ void restore_add_command(struct bounded_text *text, const struct settings *setti
     } else {
         bounded_text_add_c(text, has_plugin ? "`kubectl usher restore --from " : "`etcd-usher restore ");
         add_quoted(text, source->name);
+        bounded_text_add_c(text, is_encrypted(settings, source) ? " --decryption-key=KEY_FILE" : "");
     }
     if (gone[0] != '\0') {
         bounded_text_add_c(text, " --gone=");

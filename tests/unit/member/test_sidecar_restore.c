@@ -413,6 +413,10 @@ static void a_long_outage_names_the_command(void **state)
     fake.jumped_ms += 90 * 1000;
     fake_world_take(&sidecar, &task_restore);
     assert_non_null(strstr(sidecar.report.restore_advice, "kubectl usher restore"));
+    snprintf(fake.record.snapshot.location, sizeof fake.record.snapshot.location, "file:/b/one.db.gz.age");
+    fake.jumped_ms += 90 * 1000;
+    fake_world_take(&sidecar, &task_restore);
+    assert_non_null(strstr(sidecar.report.restore_advice, "one.db.gz.age --decryption-key=KEY_FILE"));
     sidecar.iteration.own.has_quorum = true;
     fake_world_take(&sidecar, &task_restore);
     assert_string_equal(sidecar.report.restore_advice, "");
