@@ -138,12 +138,21 @@ refuse_partial_tls() {
     [ -z "$which" ] || fail "the source is partway through enabling TLS (tls.$which.keepPlaintext is set). Finish that before you migrate: see docs/tls.md" 3
 }
 
+# Prints them as values of the chart. They are not copied, because the chart refuses a schedule without a location.
+schedule_and_retention() {
+    local name value
+    for name in every=EVERY at=AT keep=KEEP keepFor=KEEP_FOR; do
+        value=$(agent_setting "SNAPSHOT_${name#*=}")
+        [ -z "$value" ] || printf ', snapshots.%s=%s' "${name%=*}" "$value"
+    done
+}
+
 backups() {
     local backup_url changes recipients lines=''
     backup_url=$(agent_setting SNAPSHOT_TO) changes=$(agent_setting SNAPSHOT_CHANGES) recipients=$(agent_setting SNAPSHOT_RECIPIENTS)
     [ "$changes" != off ] || changes=''
     [ -z "$backup_url" ] ||
-        lacks "snapshots: the source saves backups to $backup_url. The target saves none until you set snapshots.to and its credentials${changes:+. With snapshots.changes, the chart requires them}"
+        lacks "snapshots: the source saves backups to $backup_url$(schedule_and_retention). The target saves none until you set snapshots.to and its credentials${changes:+. With snapshots.changes, the chart requires them}. Set the schedule and the retention too"
     [ -z "$changes" ] || lines=$lines$'\n'"  changes: $(quoted "$changes")"
     [ "$(agent_setting SNAPSHOT_COMPRESS)" != true ] || lines=$lines$'\n  compress: true'
     [ -z "$recipients" ] || lines=$lines$'\n'"  recipients: [${recipients//,/, }]"
