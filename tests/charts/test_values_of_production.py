@@ -194,7 +194,7 @@ def test_encrypted_continuous_backup_is_carried_over(sites):
     sites.install_source(*location, "--set", f"snapshots.keepFor=30d,snapshots.changes=10s,snapshots.compress=true,snapshots.recipients={{{RECIPIENTS}}}")
     done = charts.run(PLUGIN, "values", "--from", "west", "-n", sites.namespace, env=sites.env)
     assert yaml.safe_load(done.stdout)["snapshots"] == {"changes": "10s", "compress": True, "recipients": RECIPIENTS.split(",")}
-    assert "snapshots.every=6h" in done.stderr and "snapshots.keepFor=30d" in done.stderr
+    assert "snapshots.every=6h" in done.stderr and f"snapshots.keepFor={30 * 86400}s" in done.stderr
     assert "snapshots.changes" in done.stderr and "snapshots.changes" in charts.helm("template", charts.CHART, "-f", "-", input=done.stdout).stderr
     target = charts.objects("-f", "-", *location, input=done.stdout)
     assert charts.env_of(charts.containers_of(charts.pod_of(target))["usher"])["USHER_SNAPSHOT_RECIPIENTS"] == RECIPIENTS
