@@ -63,6 +63,11 @@ bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_ind
     return cluster_view_served_index(view) != 0 && applied_index > cluster_view_served_index(view);
 }
 
+bool cluster_view_may_be_older(const struct cluster_view *view, uint64_t applied_index)
+{
+    return applied_index > cluster_view_served_index(view);
+}
+
 bool cluster_view_is_ahead_of(const struct cluster_view *view, uint64_t commit_index)
 {
     return commit_index != 0 && commit_index < cluster_view_served_index(view);

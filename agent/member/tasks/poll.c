@@ -244,21 +244,26 @@ static void note_times(struct sidecar *sidecar, int64_t began_ms)
         sidecar->iteration.quorum_read_at_ms = began_ms;
 }
 
+/* An etcd that has just started reports a lower index than its database has, until it has replayed its log. */
+static uint64_t own_applied_index(const struct sidecar *sidecar)
+{
+    uint64_t reported = sidecar->iteration.own.answered ? sidecar->usher.view.endpoints[0].raft_applied_index : 0;
+    struct database_facts database;
+
+    data_read_facts(sidecar->usher.settings->data_dir, &database);
+    return reported > database.applied_index ? reported : database.applied_index;
+}
+
 /* J4: if the members that do not list ours run on older data, our member was not removed. */
-static bool cluster_is_older(struct sidecar *sidecar)
+static bool cluster_may_be_older(struct sidecar *sidecar)
 {
     const struct cluster_view *view = &sidecar->usher.view;
-    uint64_t ours = view->endpoints[0].raft_applied_index;
-    struct database_facts database;
+    uint64_t ours = own_applied_index(sidecar);
     struct message message;
 
-    if (!sidecar->iteration.own.answered) {
-        data_read_facts(sidecar->usher.settings->data_dir, &database);
-        ours = database.applied_index;
-    }
     if (!cluster_view_is_older(view, ours)) {
         sidecar->poll.older_cluster_polls = 0;
-        return false;
+        return cluster_view_may_be_older(view, ours);
     }
     /* Log only in the second consecutive iteration: a member reports its index before its linearizable read, and may
      * not have applied our removal yet. */
@@ -279,7 +284,7 @@ static void update_membership(struct sidecar *sidecar, int64_t began_ms)
     if (!iteration_has_member_list(&sidecar->iteration) || !member_id_is_known(sidecar->iteration.id))
         return;
     ours = member_list_find(&view->list, sidecar->iteration.id);
-    if (ours == NULL && cluster_is_older(sidecar)) {
+    if (ours == NULL && cluster_may_be_older(sidecar)) {
         sidecar->iteration.membership = MEMBERSHIP_UNKNOWN;
         return;
     }

@@ -94,6 +94,9 @@ uint64_t cluster_view_served_index(const struct cluster_view *view);
  * data. A removal follows every entry that the removed member had, so they cannot have removed that member: they
  * restarted from an older copy of a volume. Returns false if no member reports its Raft index. */
 bool cluster_view_is_older(const struct cluster_view *view, uint64_t applied_index);
+/* The same, but also true if data with an applied index cannot be compared: a poll can end with a member list, and
+ * without any status. Only if this is false does a list without that member prove its removal. */
+bool cluster_view_may_be_older(const struct cluster_view *view, uint64_t applied_index);
 /* Returns true if a member that served a linearizable read has committed more entries than `commit_index`, which
  * another member reported in the same poll or later. Returns false if either index is unknown. */
 bool cluster_view_is_ahead_of(const struct cluster_view *view, uint64_t commit_index);

@@ -87,6 +87,7 @@ static void newer_than_all(struct bench *b)
     data(b), b->facts.database.applied_index = 101, b->view.endpoints[0].raft_index = 100;
 }
 static void newer_than_all_permit(struct bench *b) { newer_than_all(b), bench_permit(b, "archive=a0"); }
+static void missing_without_any_index(struct bench *b) { removed(b), b->facts.database.applied_index = 101; }
 static void removed_later(struct bench *b) { missing_from_older_cluster(b), b->view.endpoints[1].raft_index = 101; }
 static void removed_marked(struct bench *b) { removed(b), left_mark(b); }
 static void removed_never(struct bench *b) { removed_marked(b), b->facts.settings.rejoin = REJOIN_NEVER; }
@@ -183,6 +184,7 @@ static const struct join_case cases[] = {
     CASE(newer_than_all, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(newer_than_all_permit, ARCHIVE, ARCHIVE_BY_PERMIT, 0xa0, 0xc1, "archive=a0"),
     CASE(missing_from_older_cluster, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
+    CASE(missing_without_any_index, WAIT, FACTS_INCOMPLETE, 0xa0, 0xc1, ""),
     CASE(missing_from_older_cluster_permit, ARCHIVE, ARCHIVE_BY_PERMIT, 0xa0, 0xc1, "archive=a0"),
     CASE(removed_later, MARK_LEFT, MARK_LEFT, 0xa0, 0xc1, ""),
     CASE(removed_marked, ARCHIVE, ARCHIVE_STALE, 0xa0, 0xc1, ""),

@@ -87,6 +87,34 @@ static void the_database_supplies_our_index_while_etcd_is_down(void **state)
     assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_NONE);
 }
 
+static void a_list_without_any_status_proves_no_removal(void **state)
+{
+    (void)state;
+    fake.view.list.members[0].id.value = 9;
+    fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;
+    fake.view.endpoints[0].raft_applied_index = 5;
+    for (size_t i = 0; i < fake.view.endpoint_count; i++)
+        fake.view.endpoints[i].raft_index = 0;
+    assert_int_equal(logged_after(3, "cluster-is-older"), 0);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
+}
+
+static void the_database_supplies_our_index_while_etcd_replays_its_log(void **state)
+{
+    (void)state;
+    fake.view.list.members[0].id.value = 9;
+    fake.view.endpoints[1].raft_index = 4;
+    fake.view.endpoints[0].raft_applied_index = 1;
+    scratch_lay_member(fake.settings.data_dir);
+    bolt_lay_applied(fake.settings.data_dir, 5);
+    sidecar.iteration.state.start_is_settled = true; /* keeps the identity under which etcd responds */
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_UNKNOWN);
+    bolt_lay_applied(fake.settings.data_dir, 4);
+    sidecar_poll(&sidecar);
+    assert_int_equal(sidecar.iteration.membership, MEMBERSHIP_NONE);
+}
+
 /* Each read from a hanging API server takes the full timeout, so all tasks share one attempt in five seconds. */
 static void reads_of_an_unreadable_record_back_off(void **state)
 {
@@ -316,6 +344,8 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         TEST(a_cluster_behind_our_data_has_not_removed_us),
         TEST(the_database_supplies_our_index_while_etcd_is_down),
+        TEST(a_list_without_any_status_proves_no_removal),
+        TEST(the_database_supplies_our_index_while_etcd_replays_its_log),
         TEST(reads_of_an_unreadable_record_back_off),
         TEST(an_alarm_is_logged_once_and_persists_while_etcd_is_unresponsive),
         TEST(a_bad_version_is_logged_once),

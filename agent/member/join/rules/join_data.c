@@ -57,11 +57,20 @@ bool join_data_is_stale(const struct join_facts *facts)
            member_id_equals(facts->volume.left.member, facts->wal.member);
 }
 
+/* etcd may list its members to an agent that it denies the status. */
+static struct join_decision wait_for_raft_index(const struct join_facts *facts)
+{
+    return facts->view->access != REASON_UNKNOWN ? join_wait(facts->view->access, JOIN_AGAIN_MS)
+                                                 : join_wait(REASON_FACTS_INCOMPLETE, JOIN_AGAIN_SOON_MS);
+}
+
 /* J4, and the part of G2 that needs the member list. */
 static struct join_decision handle_removed(const struct join_facts *facts)
 {
     if (join_cluster_is_older(facts))
         return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
+    if (!join_data_is_stale(facts) && cluster_view_may_be_older(facts->view, facts->database.applied_index))
+        return join_about_data(facts, wait_for_raft_index(facts));
     if (!join_data_is_stale(facts))
         return join_about_data(facts, join_act(JOIN_MARK_LEFT, REASON_MARK_LEFT));
     if (facts->settings.rejoin == REJOIN_NEVER)
