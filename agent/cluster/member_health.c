@@ -46,13 +46,39 @@ struct member_signs member_signs_in_view(const struct cluster_view *view, struct
                                  .is_behind = cluster_view_is_ahead_of(view, endpoint->raft_index)};
 }
 
-bool member_port_is_closed(const struct cluster_view *view, const struct member *member)
+static bool was_refused(const struct cluster_view *view, const char *url)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
-        if (view->endpoints[i].reach == REACH_REFUSED &&
-            url_list_contains(&member->client_urls, view->endpoints[i].address))
+        if (view->endpoints[i].reach == REACH_REFUSED && url_equals(view->endpoints[i].address, url))
             return true;
     return false;
+}
+
+/* A member on another machine may advertise localhost, where a refusal says nothing about it. */
+bool member_port_is_closed(const struct cluster_view *view, const struct member *member)
+{
+    bool is_on_this_machine = member->peer_urls.count > 0 && url_is_localhost(member->peer_urls.url[0]);
+
+    for (size_t i = 0; i < member->client_urls.count; i++) {
+        const char *url = member->client_urls.url[i];
+        if (was_refused(view, url) && (is_on_this_machine || !url_is_localhost(url)))
+            return true;
+    }
+    return false;
+}
+
+bool member_is_stopping(const struct cluster_view *view, const struct member *member)
+{
+    return member_signs_in_view(view, member->id).response != RESPONSE_SERVES && member_port_is_closed(view, member);
+}
+
+struct quorum_health member_health_without_stopping(const struct cluster_view *view, const struct quorum_health *health)
+{
+    struct quorum_health serving = *health;
+
+    for (size_t i = 0; i < view->list.count; i++)
+        serving.is_healthy[i] &= !member_is_stopping(view, &view->list.members[i]);
+    return serving;
 }
 
 /* The connection gauge can leak, so the received bytes must also grow twice: once may be the last traffic of an etcd

@@ -121,6 +121,13 @@ static bool has_comparable_host(const struct url_parts *url)
     return url->scheme.length > 0 && url->host.length > 0 && !url->is_bracketed;
 }
 
+bool url_is_localhost(const char *url)
+{
+    struct url_span host = url_split(url).host;
+
+    return url_span_is(host, "localhost") || url_span_is(host, "127.0.0.1") || url_span_is(host, "::1");
+}
+
 bool url_has_host_of(const char *a, const char *b)
 {
     struct url_parts url_a = url_split(a), url_b = url_split(b);

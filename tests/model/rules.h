@@ -79,6 +79,11 @@
     X(LEAVE_ENDS, "I11 after the deadline leaving never waits")                                                        \
     X(LEAVE_DEAD_PROVEN, "I2 who leaves takes out only a colleague that is down, gone and not wanted either")          \
     X(LEAVE_LAST_WAITS, "I3 a last voter waits for those who join in its place")                                       \
+    X(STOPPING_RESTART, "restart: a pod waits while its stop would leave fewer serving voters than the quorum")        \
+    X(STOPPING_LAST_PAIR, "restart: one of two voters waits until the other one, which is scaled down, has left")      \
+    X(STOPPING_RELEASES, "restart: a pod does not wait if the other serving voters are a quorum")                      \
+    X(STOPPING_LEAVE, "I3 a member leaves only if the serving voters are a quorum of the rest")                        \
+    X(STOPPING_URL, "a working peer URL is replaced only if the other serving voters are a quorum")                    \
     X(LEAVE_LEAVES, "I11 who is asked, allowed and not needed leaves")
 
 enum rule {
@@ -109,4 +114,5 @@ void model_converge(bool is_quick);
 void model_quorum(bool is_quick);
 void model_promote(bool is_quick);
 void model_leave(bool is_quick);
+void model_stopping(void);
 void model_calls(void);

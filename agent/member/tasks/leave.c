@@ -470,6 +470,26 @@ static bool remember_stall(struct other_pods *others, struct member_id member, c
     return is_stalled;
 }
 
+/* Without a member list, only the host of its peer URL connects a member with the polled addresses. Returns false if
+ * no client port there accepted a connection. Those that refused one become the member's client URLs. */
+static bool match_endpoints(const struct cluster_view *view, struct member *member)
+{
+    struct url_list refused = {0};
+
+    for (size_t i = 0; i < view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &view->endpoints[i];
+        if (!member_id_equals(endpoint->member, member->id) &&
+            !url_has_host_of(endpoint->address, member->peer_urls.url[0]))
+            continue;
+        if (endpoint->reach == REACH_ACCEPTS)
+            return true;
+        if (endpoint->reach == REACH_REFUSED && refused.count < MEMBER_URLS_MAX)
+            memcpy(refused.url[refused.count++], endpoint->address, URL_BYTES);
+    }
+    member->client_urls = refused;
+    return false;
+}
+
 /* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last
  * seen, and our etcd's connections to them, then stand in for the list. The result is not marked as reachable, so no
  * membership change can rest on it. The caller frees it; NULL = out of memory. */
@@ -483,6 +503,8 @@ static struct cluster_view *view_without_access(struct other_pods *others, const
     if (view == NULL)
         return NULL;
     view->cluster = iteration->cluster;
+    view->endpoint_count = usher->view.endpoint_count;
+    memcpy(view->endpoints, usher->view.endpoints, view->endpoint_count * sizeof view->endpoints[0]);
     for (size_t i = 0; i < usher->state_file.voter_count; i++) {
         struct member *member = &view->list.members[view->list.count++];
         member->id = usher->state_file.voters[i];
@@ -497,6 +519,7 @@ static struct cluster_view *view_without_access(struct other_pods *others, const
                 survey_peer(usher->world, usher->settings->local_endpoint, view->list.members[i].id);
             signs = (struct member_signs){.has_traffic = peer.was_read && peer.shows_connected,
                                           .is_stalled = remember_stall(others, view->list.members[i].id, &agents[i])};
+            out_health->is_silent[i] = !match_endpoints(view, &view->list.members[i]);
         }
         out_health->is_healthy[i] = member_health_judge(&signs) == MEMBER_HEALTHY;
     }

@@ -99,8 +99,10 @@ static void correct_entry(struct urls_memory *memory, const struct iteration *it
     }
     if (!iteration_is_due(iteration, &memory->again_at_ms, AGAIN_MS))
         return;
+    facts.health = iteration_poll_all(iteration).health;
+    if (!url_entry_is_stale(&facts))
+        return;
     former = member_list_find(&usher->view.list, iteration->id)->peer_urls;
-    survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &facts.health);
     read_reach(iteration, &former, &facts);
     facts.holder = observe_url_holder(usher, iteration->id, deadline_in_ms(REACH_MS));
     decision = url_decide(&facts);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "leave.h"
+#include "usher/cluster/member_health.h"
 #include "usher/member/tasks/task.h"
 
 enum { PROBE_MS = 300, PODS_MS = 700, JOINERS_MAX = 3, POD_NAME_BYTES = NAME_BYTES + 24 };
@@ -47,7 +48,7 @@ static const char *network_cause(enum reach reach)
 /* A member that is waited for. */
 struct awaited {
     const struct member *member;
-    bool is_healthy, has_no_pod, pod_is_unread;
+    bool is_healthy, is_stopping, is_leaving, has_no_pod, pod_is_unread;
     enum reach reach;
     const struct pod_facts *pod; /* as last found; NULL = never */
 };
@@ -63,6 +64,10 @@ static const char *pod_cause(const struct awaited *awaited)
         return "is still a learner";
     if (!awaited->is_healthy)
         return NULL;
+    if (awaited->is_stopping)
+        return "still votes, but refuses connections to its client port, as a stopping etcd does";
+    if (awaited->is_leaving)
+        return "was scaled down, and has not left the cluster yet";
     return awaited->pod_is_unread ? "may be terminating too: the Kubernetes API does not report on its pod"
                                   : "is terminating too";
 }
@@ -123,6 +128,8 @@ static void add_held_for(struct message *message, const struct iteration *iterat
                 message, iteration,
                 &(struct awaited){.member = &list->members[i],
                                   .is_healthy = facts->health.is_healthy[i],
+                                  .is_stopping = member_is_stopping(facts->leave->cluster.view, &list->members[i]),
+                                  .is_leaving = restart_member_is_leaving(facts, i),
                                   .has_no_pod = facts->others[i].answer == API_NOT_FOUND,
                                   .pod_is_unread = facts->others[i].is_unread && !facts->others[i].is_terminating,
                                   .reach = reach[i],
@@ -139,8 +146,9 @@ void restart_describe(const struct iteration *iteration, const struct restart_ho
 {
     message_set(message, "%s", reason_sentence(decision->reason));
     if (decision->voters > 0) {
+        const struct quorum_health health = member_health_without_stopping(facts->leave->cluster.view, &facts->health);
         add_held_for(message, iteration, hold, facts);
-        add_tolerance(message, &facts->leave->cluster.view->list, &facts->health);
+        add_tolerance(message, &facts->leave->cluster.view->list, &health);
         message_seen(message, "; without this member %zu would remain, and %zu are needed", decision->left,
                      quorum_size(decision->voters));
     }

@@ -146,10 +146,11 @@ static struct migrate_decision remove_dead_or_wait(const struct migrate_facts *f
 static bool can_scale_to(const struct migrate_facts *facts, size_t replicas)
 {
     const struct member_list *list = &facts->observed->view->list;
+    const struct quorum_health health = cluster_lasting_health(facts->observed);
     size_t healthy = 0, of_source = 0, stopping = (size_t)facts->source.replicas - replicas;
 
     for (size_t i = 0; i < list->count; i++)
-        if (!list->members[i].is_learner && facts->observed->health.is_healthy[i]) {
+        if (!list->members[i].is_learner && health.is_healthy[i]) {
             healthy++;
             of_source += migrate_is_source(facts, list->members[i].id) ? 1 : 0;
         }

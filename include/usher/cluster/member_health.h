@@ -5,6 +5,7 @@
 
 #include "usher/cluster/cluster_view.h"
 #include "usher/cluster/peer_metrics.h"
+#include "usher/cluster/quorum.h"
 
 /* The result of the latest request to a member's etcd. A response counts only if it has that member's ID. */
 enum member_response {
@@ -45,6 +46,15 @@ struct member_signs member_signs_in_view(const struct cluster_view *view, struct
 
 /* True if one of the member's client URLs has refused the poll's connection, as after SIGTERM. */
 bool member_port_is_closed(const struct cluster_view *view, const struct member *member);
+
+/* True if the member has not served in this poll, and its client port is closed. After SIGTERM etcd closes that port
+ * first, and votes until its open streams end. So the leader still hears from a voter that is about to exit. The poll
+ * must have included the member's client URLs. */
+bool member_is_stopping(const struct cluster_view *view, const struct member *member);
+
+/* Returns the health by which a decision counts the voters that it relies on: no stopping member is healthy. */
+struct quorum_health member_health_without_stopping(const struct cluster_view *view,
+                                                    const struct quorum_health *health);
 
 /* Repeated reads of the leader's metrics about one member. Begin with a zeroed one that is open. */
 struct traffic_sample {

@@ -94,7 +94,7 @@ static void one_down_set_terminates(struct fixture *b) { one_down(b), b->facts.s
 static void one_down_deadline(struct fixture *b) { one_down(b), b->leave.is_deadline_over = true; }
 static void one_down_we_are_learner(struct fixture *b) { one_down(b), b->view.list.members[OURS].is_learner = true; }
 static void one_down_not_listed(struct fixture *b) { one_down(b), b->leave.cluster.ours.value = 0xb0; }
-static void one_down_of_five(struct fixture *b) { add(b), add(b), down(b, 4); }
+static void one_down_of_five(struct fixture *b) { add(b), add(b), down(b, 4), b->set.replicas = 5; }
 static void two_down_of_five(struct fixture *b) { one_down_of_five(b), down(b, 0); }
 static void learner_down(struct fixture *b)
 {
@@ -135,7 +135,7 @@ static void lower_terminates(struct fixture *b) { terminates(b, 0), b->facts.oth
 static void lower_terminates_just_now(struct fixture *b) { lower_terminates(b), b->facts.others_end_for_ms--; }
 static void lower_is_silent(struct fixture *b) { b->facts.health.is_silent[0] = true; }
 static void lower_is_stopping(struct fixture *b) { lower_terminates(b), lower_is_silent(b); }
-static void higher_of_five_terminates(struct fixture *b) { higher_terminates(b), add(b), add(b); }
+static void higher_of_five_terminates(struct fixture *b) { higher_terminates(b), add(b), add(b), b->set.replicas = 5; }
 
 static void in_order(struct fixture *b) { b->set.is_ordered = true; }
 static void lower_terminates_in_order(struct fixture *b) { lower_terminates(b), in_order(b); }
@@ -182,7 +182,7 @@ static void higher_is_there_in_order(struct fixture *b)
 }
 static void one_gone_and_one_may_return(struct fixture *b)
 {
-    add(b), add(b), gone(b, 4, RESTART_GONE_MS), down(b, 0), b->facts.is_orphaned = true;
+    add(b), add(b), b->set.replicas = 5, gone(b, 4, RESTART_GONE_MS), down(b, 0), b->facts.is_orphaned = true;
 }
 static void gone_beside_a_learner(struct fixture *b)
 {
@@ -207,6 +207,24 @@ static void we_miss_one_poll(struct fixture *b) { higher_terminates(b), down(b, 
 static void we_are_down(struct fixture *b) { we_miss_one_poll(b), b->leave.has_lost_quorum = true; }
 static void only_peers_reach_us(struct fixture *b) { higher_terminates(b), b->leave.has_lost_quorum = true; }
 
+static void other_is_scaled_down(struct fixture *b)
+{
+    two_healthy(b), b->set.replicas = 1, b->leave.ordinal = 0, b->leave.cluster.ours.value = 0xa0;
+}
+static void other_is_scaled_down_in_order(struct fixture *b)
+{
+    other_is_scaled_down(b), in_order(b), b->facts.others[1] = (struct other_pod){.answer = API_FOUND, .ordinal = 1};
+}
+static void fourth_is_scaled_down(struct fixture *b) { add(b); }
+static void refuses_at(struct fixture *b, const char *url)
+{
+    lower_is_silent(b), b->view.endpoints[0] = (struct endpoint_view){.reach = REACH_REFUSED};
+    snprintf(b->view.endpoints[0].address, URL_BYTES, "%s", url);
+    snprintf(b->view.list.members[0].client_urls.url[0], URL_BYTES, "%s", url);
+}
+static void port_is_closed(struct fixture *b) { refuses_at(b, "http://etcd-0:2379"); }
+static void advertises_localhost(struct fixture *b) { refuses_at(b, "http://localhost:2379"); }
+
 static void we_lead(struct fixture *b) { b->leave.cluster.leader.value = 0xa0 + OURS; }
 static void we_lead_no_api(struct fixture *b)
 {
@@ -223,7 +241,7 @@ static void we_lead_all_behind(struct fixture *b)
 }
 static void we_lead_rolled_terminates(struct fixture *b)
 {
-    we_lead(b), add(b), add(b), terminates(b, 2), b->facts.others_end_for_ms = 9999;
+    we_lead(b), add(b), add(b), terminates(b, 2), b->facts.others_end_for_ms = 9999, b->set.replicas = 5;
 }
 static void we_lead_preferred(struct fixture *b)
 {
@@ -231,7 +249,8 @@ static void we_lead_preferred(struct fixture *b)
 }
 static void we_lead_highest(struct fixture *b)
 {
-    add(b), b->leave.ordinal = 3, b->leave.cluster.ours.value = b->leave.cluster.leader.value = 0xa3;
+    add(b), b->set.replicas = 4, b->leave.ordinal = 3,
+            b->leave.cluster.ours.value = b->leave.cluster.leader.value = 0xa3;
 }
 /* A rolling update restarts etcd-0 last, right after etcd-1. The member list has them in a different order. */
 static void we_lead_lowest(struct fixture *b)
@@ -350,6 +369,12 @@ static const struct row {
      REASON_RESTART_QUORUM, 0},
     {"a voter of another site is down, and we are orphaned", remote_is_down_and_we_are_orphaned, RESTART_HOLD,
      REASON_RESTART_QUORUM, 0},
+    {"the only other voter is scaled down", other_is_scaled_down, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"OrderedReady: its pod is deleted only after ours is back", other_is_scaled_down_in_order, RESTART_GO,
+     REASON_UNKNOWN, 0},
+    {"the fourth voter is scaled down, and still serves", fourth_is_scaled_down, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"a voter is stopping, although its pod is not terminating", port_is_closed, RESTART_HOLD, REASON_RESTART_TURN, 0},
+    {"a voter advertises localhost", advertises_localhost, RESTART_GO, REASON_UNKNOWN, 0},
     {"two of five may restart together", higher_of_five_terminates, RESTART_GO, REASON_UNKNOWN, 0},
     {"we lead: transfer to the member that was already restarted", we_lead, RESTART_MOVE_LEADER,
      REASON_RESTART_MOVE_LEADER, 0xa2},
@@ -453,6 +478,7 @@ static void assert_quorum_is_preserved(bool is_ordered)
                 b->leave.ordinal = (int64_t)us;
                 b->facts.others_end_for_ms = RESTART_MOMENT_MS;
                 b->set.is_ordered = is_ordered;
+                b->set.replicas = (int64_t)voters;
                 for (size_t i = 0; i < voters; i++)
                     b->facts.others[i] = (struct other_pod){
                         .answer = API_FOUND, .is_terminating = terminating & 1u << i, .ordinal = (int64_t)i};
@@ -485,7 +511,7 @@ static void pods_of_several_sets_restart_without_quorum_loss_or_deadlock(void **
     struct fixture *b = fixture_new();
 
     (void)state;
-    add(b), add(b);
+    add(b), add(b), b->set.replicas = 5;
     for (unsigned shape = 0; shape < 3 * 3 * 3 * 3 * 3; shape++)
         for (unsigned rest = 0; rest < 8 * 32; rest++) {
             const int sets[] = {(int)(shape % 3), (int)(shape / 3 % 3), (int)(shape / 9 % 3), (int)(shape / 27 % 3),

@@ -317,6 +317,7 @@ static void a_scale_up_during_a_leave_cancels_it(void **state)
     sidecar.usher.view.live = LIVE_NO_QUORUM;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* waits */
     fake.set.start = 0;
+    fake.set.replicas = 3;
     sidecar.usher.view.live = LIVE_REACHABLE;
     fake.jumped_ms += 2100;
     assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HTTP)); /* transfers leadership for a restart */

@@ -18,13 +18,12 @@ struct member_owners cluster_member_owners(const struct cluster_facts *facts)
 struct quorum_health cluster_lasting_health(const struct cluster_facts *facts)
 {
     const struct member_owners owners = cluster_member_owners(facts);
-    struct quorum_health health = facts->health;
+    struct quorum_health health = member_health_without_stopping(facts->view, &facts->health);
 
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
         if (member_signs_in_view(facts->view, member->id).response != RESPONSE_SERVES &&
-            (member_owner_is_scaled_down(&owners, member, NULL) ||
-             (member_owner_is_our_set(&owners, member) && member_port_is_closed(facts->view, member))))
+            member_owner_is_scaled_down(&owners, member, NULL))
             health.is_healthy[i] = false;
     }
     return health;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "usher/cluster/member_health.h"
 #include "usher/member/tasks/rules/member_owner.h"
 
 static struct leave_decision decided(enum leave_action action, enum reason reason)
@@ -88,7 +89,7 @@ static enum reason pause_objection(const struct leave_facts *facts, bool *out_ma
             member_owner_is_our_set(&owners, member))
             continue;
         outside++;
-        healthy += cluster->health.is_healthy[i] ? 1 : 0;
+        healthy += cluster->health.is_healthy[i] && !member_is_stopping(cluster->view, member) ? 1 : 0;
     }
     if (outside == 0 || cluster->set == NULL || cluster->record == NULL ||
         cluster->record->state == RECORD_NOT_CONFIGURED)

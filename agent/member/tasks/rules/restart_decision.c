@@ -1,5 +1,7 @@
 #include "restart_decision.h"
 
+#include "usher/cluster/member_health.h"
+
 enum { FAULT_TOLERANT_VOTERS = 3 }; /* with fewer voters, none can stop without losing the quorum */
 
 static const struct member_list *members_of(const struct restart_facts *facts)
@@ -40,18 +42,40 @@ static bool goes_first(const struct restart_facts *facts, const struct other_pod
     return is_ordered(facts) ? pod->ordinal < facts->leave->ordinal : pod->ordinal > facts->leave->ordinal;
 }
 
-/* A member that goes first counts as down until it is back. Any other terminating member may have been released before
- * it saw our termination. After RESTART_MOMENT_MS it either waits for us, or has closed its client port. Its etcd
- * then keeps voting while it waits for open streams, and so passes for healthy until it exits. */
-static bool counts_as_down(const struct restart_facts *facts, size_t index)
+static bool is_scaled_down(const struct restart_facts *facts, size_t index)
+{
+    const struct member_owners owners = cluster_member_owners(&facts->leave->cluster);
+
+    return member_owner_is_scaled_down(&owners, &members_of(facts)->members[index], NULL);
+}
+
+/* With OrderedReady, the controller deletes a scaled-down pod that still runs only after ours is back. */
+bool restart_member_is_leaving(const struct restart_facts *facts, size_t index)
+{
+    const struct other_pod *pod = &facts->others[index];
+    bool waits_for_us = is_ordered(facts) && pod->answer == API_FOUND && !pod->is_terminating && !pod->is_unread;
+
+    return !is_ours(facts, index) && is_scaled_down(facts, index) && !waits_for_us;
+}
+
+/* A terminating pod that goes first is about to stop. Any other may have been released before it saw our termination.
+ * After RESTART_MOMENT_MS it either waits for us, or has stopped responding. */
+static bool may_stop_before_us(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
 
+    return (pod->is_terminating || pod->is_unread) &&
+           (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS || facts->health.is_silent[index]);
+}
+
+/* True if the quorum cannot rely on this other member while we restart. */
+static bool counts_as_down(const struct restart_facts *facts, size_t index)
+{
     if (is_ours(facts, index))
         return false;
     return !facts->health.is_healthy[index] ||
-           ((pod->is_terminating || pod->is_unread) &&
-            (goes_first(facts, pod) || facts->others_end_for_ms < RESTART_MOMENT_MS || facts->health.is_silent[index]));
+           member_is_stopping(facts->leave->cluster.view, &members_of(facts)->members[index]) ||
+           restart_member_is_leaving(facts, index) || may_stop_before_us(facts, index);
 }
 
 /* This is all that a pod can see of the deletion of its namespace: Kubernetes 1.33 and later delete the pods first, and
@@ -69,13 +93,6 @@ static bool all_our_pods_terminate(const struct restart_facts *facts)
             return false;
     }
     return leave->cluster.record != NULL;
-}
-
-static bool is_scaled_down(const struct restart_facts *facts, size_t index)
-{
-    const struct member_owners owners = cluster_member_owners(&facts->leave->cluster);
-
-    return member_owner_is_scaled_down(&owners, &members_of(facts)->members[index], NULL);
 }
 
 /* True if this voter can come back while our pod still exists. A long absence alone does not rule that out. The removal
@@ -156,7 +173,7 @@ static bool can_lead(const struct restart_facts *facts, size_t index)
     const struct leave_facts *leave = facts->leave;
     const struct member *member = &members_of(facts)->members[index];
 
-    return !member->is_learner && !is_ours(facts, index) && facts->health.is_healthy[index] &&
+    return !member->is_learner && !is_ours(facts, index) && !counts_as_down(facts, index) &&
            !facts->others[index].is_terminating && cluster_is_caught_up(&leave->cluster, member->id);
 }
 
@@ -188,14 +205,30 @@ static struct restart_decision transfer_leader(const struct restart_facts *facts
         .action = RESTART_MOVE_LEADER, .reason = REASON_RESTART_MOVE_LEADER, .target = next};
 }
 
+/* True if we could stop more safely later: the voters that can return and the coming learners would be a quorum without
+ * us, or a voter is leaving. Its removal needs our vote, and afterwards it is not missed when we return. */
+static bool waiting_helps(const struct restart_facts *facts)
+{
+    const struct member_list *list = members_of(facts);
+    size_t voters = member_list_voter_count(list), back = 0;
+    size_t learners = count_coming_learners(facts) + (restart_awaits_replacement(facts) ? 1 : 0);
+
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->members[i].is_learner || is_ours(facts, i))
+            continue;
+        if (restart_member_is_leaving(facts, i))
+            return true;
+        back += can_return(facts, i) ? 1 : 0;
+    }
+    return back >= quorum_size(voters) || back + learners >= quorum_size(voters + learners);
+}
+
 static struct restart_decision decide_by_voters(const struct restart_facts *facts)
 {
     const struct member_list *list = members_of(facts);
     const struct member *ours = member_list_find(list, facts->leave->cluster.ours);
     struct restart_decision hold = {
         .action = RESTART_HOLD, .reason = REASON_RESTART_QUORUM, .voters = member_list_voter_count(list)};
-    size_t learners = count_coming_learners(facts) + (restart_awaits_replacement(facts) ? 1 : 0);
-    size_t back = 0; /* the voters that serve once all that can return have returned */
 
     if (ours == NULL || ours->is_learner)
         return (struct restart_decision){0};
@@ -204,20 +237,17 @@ static struct restart_decision decide_by_voters(const struct restart_facts *fact
         return (struct restart_decision){0};
     if (facts->would_not_rejoin && facts->has_api && hold.voters > 1)
         return (struct restart_decision){.action = RESTART_HOLD, .reason = REASON_PEER_CERTIFICATE_UNTRUSTED};
-    hold.left = back = hold.voters - 1;
+    hold.left = hold.voters - 1;
     for (size_t i = 0; i < list->count; i++) {
         if (list->members[i].is_learner || !counts_as_down(facts, i))
             continue;
         hold.left--;
-        back -= can_return(facts, i) ? 0 : 1;
         if (facts->health.is_healthy[i])
             hold.reason = REASON_RESTART_TURN;
     }
     if (hold.left >= quorum_size(hold.voters))
         return transfer_leader(facts);
-    if (!facts->has_api || (back < quorum_size(hold.voters) && back + learners < quorum_size(hold.voters + learners)))
-        return (struct restart_decision){0};
-    return hold;
+    return facts->has_api && waiting_helps(facts) ? hold : (struct restart_decision){0};
 }
 
 struct restart_decision restart_decide(const struct restart_facts *facts)

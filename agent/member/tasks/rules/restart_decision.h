@@ -1,7 +1,7 @@
-/* Decides whether our etcd may stop for a restart. The member stays in the list, so a voter is missing until the pod is
- * back. If that would cost the quorum, the pod's termination is held, with etcd running, until it is safe or the grace
- * period ends. It makes no difference which site the missing voters belong to, or how long they have been missing. A
- * leader transfers the leadership before it stops.
+/* Decides whether our etcd may stop for a restart. A pod waits, with etcd running, while its stop would leave fewer
+ * serving voters than the quorum. A voter that is stopping, or that is being scaled down, does not serve. It makes no
+ * difference which site the missing voters belong to, or how long they have been missing. The wait ends with the grace
+ * period. A leader transfers the leadership before it stops.
  *
  * A voter that could not rejoin is held too. A short grace period lets all pods restart together, which is a remedy.
  *
@@ -9,8 +9,8 @@
  * their termination in /status.
  *
  * Nothing is held where waiting cannot help: outside Kubernetes, for a container restart (a hung etcd must be
- * restartable), when the whole StatefulSet is stopped, with one or two voters and no third on its way, or when the
- * missing pods cannot be created while ours exists. */
+ * restartable), when the whole StatefulSet is stopped, with one or two voters of which none leaves and no third on its
+ * way, or when the missing pods cannot be created while ours exists. */
 #pragma once
 
 #include "usher/cluster/agent_report.h"
@@ -61,6 +61,9 @@ struct restart_decision restart_decide(const struct restart_facts *facts);
 /* True if we are waiting for the member at `index` in the view's list. It is either a voter that is down and may
  * return, a voter whose pod terminates before ours, or a learner that must first become the third voter. */
 bool restart_waits_for(const struct restart_facts *facts, size_t index);
+
+/* True if the member at `index` was scaled down, and its pod stops without waiting for our restart. */
+bool restart_member_is_leaving(const struct restart_facts *facts, size_t index);
 
 /* True if a member counts as stalled after this request to its agent. Without a response, the previous result of the
  * same hold stands. A member whose agent has never responded is not stalled. */

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "usher/cluster/member_health.h"
+
 static const struct member *our_voter(const struct url_facts *facts)
 {
     const struct member *ours;
@@ -48,21 +50,10 @@ bool url_scheme_is_stale(const struct url_facts *facts)
     return true;
 }
 
-/* A loopback URL, such as etcd's default, leads every peer to itself. */
-static bool is_local(const char *url)
-{
-    static const char *const hosts[] = {"://localhost:", "://127.0.0.1:", "://[::1]:"};
-
-    for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++)
-        if (strstr(url, hosts[i]) != NULL)
-            return true;
-    return false;
-}
-
 static bool former_url_works(const struct url_facts *facts, const struct member *ours)
 {
     for (size_t i = 0; i < ours->peer_urls.count; i++) {
-        bool is_replaced = is_local(ours->peer_urls.url[i]);
+        bool is_replaced = url_is_localhost(ours->peer_urls.url[i]);
         for (size_t k = 0; k < facts->peer_urls->count; k++)
             is_replaced |= is_same_address(ours->peer_urls.url[i], facts->peer_urls->url[k]);
         if (!is_replaced && facts->former_reach[i] == REACH_ACCEPTS)
@@ -76,9 +67,10 @@ static bool former_url_works(const struct url_facts *facts, const struct member 
 static bool others_keep_quorum(const struct url_facts *facts)
 {
     const struct member_list *list = &facts->view->list;
+    const struct quorum_health health = member_health_without_stopping(facts->view, &facts->health);
     size_t voters = member_list_voter_count(list);
 
-    return voters <= 2 || quorum_healthy_voters(list, &facts->health, facts->ours) >= quorum_size(voters);
+    return voters <= 2 || quorum_healthy_voters(list, &health, facts->ours) >= quorum_size(voters);
 }
 
 bool url_respell(const char *url, char out_url[URL_BYTES])

@@ -27,9 +27,8 @@ struct cluster_facts {
 /* True if the view has a linearizable member list of our cluster. */
 bool cluster_has_member_list(const struct cluster_facts *facts);
 
-/* Returns the health by which the removal of a working voter is judged. A member of our set that is scaled down, or
- * whose client port is closed, counts only if it serves: its etcd may be about to exit, although the leader still hears
- * from it. `facts->view` must not be NULL. */
+/* Returns the health by which the removal of a working voter is judged. A stopping member does not count, and one that
+ * is scaled down counts only if it serves: its etcd may be about to exit. `facts->view` must not be NULL. */
 struct quorum_health cluster_lasting_health(const struct cluster_facts *facts);
 
 /* Returns the best successor as leader, or 0 if no voter is healthy and caught up. Skips members that were scaled down,
