@@ -175,6 +175,30 @@ static bool add_client_url(char **args, const char *url)
     return override(args, &listen);
 }
 
+/* Returns 0 for a value that is not a plain number. */
+static long long milliseconds_of(char **args, const struct etcd_setting *setting, long long default_ms)
+{
+    const char *text = etcd_setting_value(args, setting->flag, setting->variable), *end;
+    long long ms = text != NULL ? read_digits(text, &end) : default_ms;
+
+    return text == NULL || (text[0] != '0' && *end == '\0') ? ms : 0;
+}
+
+/* A single member waits up to one election timeout before it elects itself. Timeouts that etcd would reject are kept,
+ * so that the trial fails with its error. */
+static bool shorten_election(char **args)
+{
+    enum { HEARTBEAT_DEFAULT_MS = 100, ELECTION_DEFAULT_MS = 1000, ELECTION_MAX_MS = 50000, HEARTBEATS_MIN = 5 };
+    static const struct etcd_setting heartbeat = {"heartbeat-interval", "ETCD_HEARTBEAT_INTERVAL", "10"};
+    static const struct etcd_setting election = {"election-timeout", "ETCD_ELECTION_TIMEOUT", "50"};
+    long long heartbeat_ms = milliseconds_of(args, &heartbeat, HEARTBEAT_DEFAULT_MS);
+    long long election_ms = milliseconds_of(args, &election, ELECTION_DEFAULT_MS);
+
+    if (heartbeat_ms == 0 || election_ms > ELECTION_MAX_MS || election_ms < HEARTBEATS_MIN * heartbeat_ms)
+        return true;
+    return override(args, &heartbeat) && override(args, &election);
+}
+
 /* Makes etcd a single member, in temporary directories, on loopback ports. All other settings are kept,
  * because any of them may prevent the start. The real ports are only bound and released. */
 static enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **args, const struct trial_place *place)
@@ -204,6 +228,8 @@ static enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char *
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         if (all[i].value == NULL || (all[i].value[0] != '\0' && !override(args, &all[i])))
             return TRIAL_NOT_POSSIBLE;
+    if (!place->has_data && !shorten_election(args))
+        return TRIAL_NOT_POSSIBLE;
     for (size_t i = 0; i < sizeof listen_flags / sizeof listen_flags[0] && setup == TRIAL_READY; i++)
         setup = move_listeners(&listeners, args, &listen_flags[i]);
     if (setup == TRIAL_READY && place->port != NULL &&

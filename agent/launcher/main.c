@@ -115,6 +115,14 @@ static bool may_start(bool has_plan, const char *program, const char **out_reaso
     return objection == NULL;
 }
 
+/* The agent deletes a result that no longer applies. */
+static bool trial_has_passed(void)
+{
+    static char result[LAUNCH_FILE_BYTES + 1];
+
+    return read_in_plan_directory(ETCD_TRIAL_FILE, result) > 0 && strcmp(result, ETCD_TRIAL_WORKS "\n") == 0;
+}
+
 /* Runs the trial that the agent asks for, before a restore or before it adds this member. Returns false if etcd can
  * never start. */
 static bool run_trial_if_requested(char **argv)
@@ -124,11 +132,12 @@ static bool run_trial_if_requested(char **argv)
     if (plan.trial_snapshot[0] != '\0')
         run_restore_trial(&plan, argv, &stop_signal);
     if (now_ms() < again_at_ms ||
-        (strcmp(plan.reason, PLAN_ASKS_FOR_TRIAL) != 0 && strcmp(plan.reason, PLAN_TRIAL_FAILED) != 0))
+        (strcmp(plan.reason, PLAN_ASKS_FOR_TRIAL) != 0 && strcmp(plan.reason, PLAN_TRIAL_FAILED) != 0) ||
+        trial_has_passed())
         return true;
     if (!run_trial(&plan, argv, &stop_signal) && stop_signal == 0)
         return rewrite_for_plan(&plan, argv); /* prints the reason */
-    again_at_ms = now_ms() + TRY_AGAIN_MS;
+    again_at_ms = trial_has_passed() ? 0 : now_ms() + TRY_AGAIN_MS;
     return true;
 }
 

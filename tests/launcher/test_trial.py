@@ -4,6 +4,7 @@ import os
 import signal
 import socket
 import subprocess
+import time
 
 import pytest
 from bed.process import wait_until
@@ -178,3 +179,39 @@ def test_last_words_in_a_container(bed):  # noqa: F811
     os.kill(inner, signal.SIGTERM)
     _, said = process.communicate(timeout=60)
     assert process.returncode == 7 and "told to end" in said and (bed / "plan/etcd-end").read_text() == "panic: told to end"
+
+
+@pytest.mark.parametrize("given, tried", [
+    (("200", "2000"), ("10", "50")),
+    (("300", "1000"), ("300", "1000")),
+    (("100", "60000"), ("100", "60000")),
+    (("1s", "5000"), ("1s", "5000")),
+])
+def test_only_valid_timeouts_are_shortened(bed, given, tried):  # noqa: F811
+    def flags(values):
+        return [f"--heartbeat-interval={values[0]}", f"--election-timeout={values[1]}"]
+
+    ask(bed, "exit 1", *flags(given))
+    assert (bed / "args").read_text().split() == flags(tried)
+
+
+def test_a_passed_trial_runs_again_only_after_its_result_was_deleted(bed):  # noqa: F811
+    make_etcd(bed, f'echo >>{bed}/starts; printf %s "$NOTIFY_SOCKET" >{bed}/notify; exec sleep 60')
+    (bed / "data").mkdir()
+    write_plan(bed, state="hold", reason="etcd-is-tried", data_dir=bed / "data")
+    report = bed / "plan/etcd-trial"
+
+    def starts_until_passed():
+        wait_until(lambda: notify_readiness(bed) or (report.exists() and report.read_text() == "works\n"), "the trial passes", limit=120, every=0.02)
+        return len((bed / "starts").read_text())
+
+    process = start(bed, "etcd")
+    try:
+        starts = starts_until_passed()
+        time.sleep(6)  # a failed trial is repeated after 5 s
+        assert len((bed / "starts").read_text()) == starts
+        report.unlink()
+        assert starts_until_passed() > starts
+    finally:
+        process.terminate()
+        process.communicate(timeout=30)
