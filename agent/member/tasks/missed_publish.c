@@ -7,18 +7,19 @@
 #include "usher/volume/data_dir.h"
 #include "usher/volume/data_health.h"
 
-enum { ANSWER_MS = 200, WATCH_MS = 2000 };
+/* An etcd that has its data gets ANSWER_MS to respond. Until then, a request only spaces the reads of the database. */
+enum { ANSWER_MS = 200, READ_EVERY_MS = 50, WATCH_MS = 2000 };
 
 struct missed_publish_memory {
     int64_t watch_until_ms; /* 0 = etcd has not been seen yet */
 };
 
 /* An etcd that refuses the request, or the connection, answers before the deadline. */
-static bool is_still_unresponsive(const struct iteration *iteration)
+static bool is_still_unresponsive(const struct iteration *iteration, int64_t wait_ms)
 {
     const struct world *world = iteration->usher->world;
     const char *own = iteration->usher->settings->local_endpoint;
-    struct deadline deadline = deadline_in_ms(ANSWER_MS);
+    struct deadline deadline = deadline_in_ms(wait_ms);
     struct etcd_status status;
 
     return !survey_status(world, own, deadline, &status) && deadline_left_ms(deadline) <= 0;
@@ -40,8 +41,10 @@ static bool needs_restart(struct missed_publish_memory *memory, const struct ite
         facts.database_bytes = data_dir_snap_bytes(data_dir);
         facts.watch_is_over = iteration_now_ms(iteration) >= memory->watch_until_ms;
         facts.is_unresponsive = TRI_UNKNOWN;
-        if (missed_publish_decide(&facts) == MISSED_PUBLISH_PROBE)
-            facts.is_unresponsive = is_still_unresponsive(iteration) ? TRI_YES : TRI_NO;
+        if (missed_publish_decide(&facts) == MISSED_PUBLISH_PROBE) {
+            int64_t wait_ms = missed_publish_has_data(&facts) ? ANSWER_MS : READ_EVERY_MS;
+            facts.is_unresponsive = is_still_unresponsive(iteration, wait_ms) ? TRI_YES : TRI_NO;
+        }
         action = missed_publish_decide(&facts);
     } while (action == MISSED_PUBLISH_READ_AGAIN);
     return action == MISSED_PUBLISH_RESTART;

@@ -8,7 +8,7 @@ static bool is_learner_now(const struct missed_publish_facts *facts)
 }
 
 /* The database lists our member only after the leader's snapshot was installed, or the log was applied that far. */
-static bool has_received_its_data(const struct missed_publish_facts *facts)
+bool missed_publish_has_data(const struct missed_publish_facts *facts)
 {
     bool is_listed = false;
 
@@ -28,7 +28,7 @@ enum missed_publish_action missed_publish_decide(const struct missed_publish_fac
 
     if (!missed_publish_is_suspected(facts) || facts->is_unresponsive == TRI_NO)
         return MISSED_PUBLISH_NOTHING;
-    has_data = has_received_its_data(facts);
+    has_data = missed_publish_has_data(facts);
     if (!has_data && facts->watch_is_over)
         return MISSED_PUBLISH_NOTHING;
     if (facts->is_unresponsive == TRI_UNKNOWN)

@@ -37,4 +37,7 @@ enum missed_publish_action {
 
 bool missed_publish_is_suspected(const struct missed_publish_facts *facts);
 
+/* True if the database has arrived, and is small enough for a restart. Needs `database` and `database_bytes`. */
+bool missed_publish_has_data(const struct missed_publish_facts *facts);
+
 enum missed_publish_action missed_publish_decide(const struct missed_publish_facts *facts);
