@@ -70,6 +70,7 @@ static const struct {
     {"DiskSlow", .reason = "disk-slow"},
     {"DiskStalled", .reason = "disk-stalled"},
     {"EtcdDoesNotComeUp", .sentence = "etcd fails to start in this pod"},
+    {"EtcdHung", .reason = "etcd-hung"},
     {"FlagsDiffer", .sentence = "this member's etcd flags differ from those of an existing member"},
     {"ForeignRecord", .reason = "foreign-record"},
     {"GhostRemoved", .reason = "ghost-remove"},

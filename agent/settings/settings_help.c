@@ -111,6 +111,7 @@ static const struct flag_help {
     {"ghost-after", "remove the dead member of a scaled-down pod after this time; needs the Kubernetes API"},
     {"janitor-after", "off | time after which the leader's agent removes any dead member, at least 1m"},
     {"min-voters", "minimum number of voters that --janitor-after leaves"},
+    {"restart-hung-after", "off | time after which an etcd that does not respond is killed, to be restarted"},
 
     {NULL, "leadership flags"},
     {"leader-preference", "preferred targets of a leadership transfer: member names or IDs, best first"},

@@ -221,6 +221,17 @@ static bool set_janitor_after(struct settings *settings, const char *text, struc
     return true;
 }
 
+static bool set_restart_hung_after(struct settings *settings, const char *text, struct usher_error *err)
+{
+    enum { RESTART_HUNG_MIN_MS = 10 * 1000 }; /* two requests for the metrics */
+    int64_t after_ms = 0;
+
+    if (!is_off(text) && (!duration_parse(text, &after_ms, NULL) || after_ms < RESTART_HUNG_MIN_MS))
+        return usher_error_set(err, "off, or a duration of at least 10s, such as 3m");
+    settings->restart_hung_after_ms = after_ms;
+    return true;
+}
+
 /* --- The table --- */
 static const struct choice booleans[] = {{"true", true}, {"false", false}, {0}};
 static const struct choice leave_policies[] = {
@@ -332,6 +343,7 @@ const struct setting settings_table[] = {
     {"ghost-after", {NULL}, DURATION(ghost_after_ms), "5m", "DURATION", FOR_SIDECAR},
     {"janitor-after", {NULL}, CUSTOM(set_janitor_after), "off", "DURATION", FOR_SIDECAR},
     {"min-voters", {NULL}, NUMBER(min_voters, 100), "3", "N", FOR_SIDECAR},
+    {"restart-hung-after", {NULL}, CUSTOM(set_restart_hung_after), "off", "DURATION", FOR_SIDECAR},
     {"listen",
      {NULL},
      TEXT(listen),

@@ -39,9 +39,8 @@ static void fill_health(const struct sidecar *sidecar, struct health_facts *out)
     out->quorum_read_at_ms = sidecar->iteration.quorum_read_at_ms;
     out->port_accepted_at_ms = sidecar->iteration.port_accepted_at_ms;
     out->etcd_expected_since_ms = sidecar->iteration.etcd_expected_since_ms;
-    out->runs_though_held = (sidecar->iteration.plan == PLAN_REFUSED || sidecar->iteration.plan == PLAN_REMOVED ||
-                             is_stopping_for_restore(sidecar)) &&
-                            sidecar->iteration.own.port_accepts == TRI_YES;
+    out->runs_though_held =
+        iteration_forbids_etcd(&sidecar->iteration) && sidecar->iteration.own.port_accepts == TRI_YES;
     out->is_reached = sidecar->report.is_reached;
     out->held_for = held_for(sidecar);
     out->no_quorum_for = sidecar->iteration.access != REASON_UNKNOWN         ? sidecar->iteration.access

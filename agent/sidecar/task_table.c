@@ -24,6 +24,8 @@ const struct task_row task_table[] = {
     {&task_promote, PHASE_UNLESS_ASKED, 0},
     /* no quorum: does the StatefulSet have, and want, the other pods? */
     {&task_peers, PHASE_UNLESS_ASKED, 0},
+    /* is our etcd hung? */
+    {&task_hang, PHASE_UNLESS_ASKED, TASK_FOR_ANY_OWNER | TASK_OUTLIVES_CLUSTER},
 
     /* who uploads the changes? May request a snapshot of the next task */
     {&task_shipping, PHASE_BACKUP, TASK_OPTIONAL},

@@ -1,11 +1,13 @@
 #include "launcher_link.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "usher/launcher/trial_protocol.h"
+#include "usher/util/text_file.h"
 
 /* A connected socket, or -1. Connecting a datagram socket is not noticed at the other end. */
 static int connect_to(const char *plan_dir, const char *name)
@@ -43,6 +45,22 @@ static bool send_to(const char *plan_dir, const char *name)
 }
 
 bool etcd_stop_is_possible(const char *plan_dir) { return is_open(plan_dir, ETCD_STOP_SOCKET); }
+
+uint64_t etcd_process_stamp(const char *plan_dir)
+{
+    char path[PATH_BYTES + sizeof "/" ETCD_STOP_SOCKET];
+
+    snprintf(path, sizeof path, "%s/" ETCD_STOP_SOCKET, plan_dir);
+    return etcd_stop_is_possible(plan_dir) ? text_file_stamp(path) : 0;
+}
+
+bool etcd_has_served(const char *plan_dir)
+{
+    char path[PATH_BYTES + sizeof "/" ETCD_STARTS_FILE];
+
+    snprintf(path, sizeof path, "%s/" ETCD_STARTS_FILE, plan_dir);
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
 
 bool etcd_stop_request(const char *plan_dir) { return send_to(plan_dir, ETCD_STOP_SOCKET); }
 

@@ -2,12 +2,19 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "usher/settings/settings.h"
 
 /* -- stopping or restarting etcd, from another container (agent/launcher/stop_socket.c has the other end) -- */
 /* True if an etcd, or a launcher about to become one, holds the stop socket in `plan_dir`. Does not disturb it. */
 bool etcd_stop_is_possible(const char *plan_dir);
+
+/* Identifies that etcd by its socket, which the launcher creates anew for each start. Returns 0 if there is none. */
+uint64_t etcd_process_stamp(const char *plan_dir);
+
+/* True if the marker of that etcd's start is gone, which the sidecar deletes once etcd responds. */
+bool etcd_has_served(const char *plan_dir);
 
 /* Has the kernel send SIGTERM to that etcd. Write a plan that holds etcd back first, or it starts again. False if
  * nothing holds the socket: no etcd runs, or it was started without the launcher, or by an older one. */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/cluster/record_restore.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/sidecar.h"
 #include "usher/util/log.h"
@@ -34,6 +35,14 @@ bool iteration_has_member_list(const struct iteration *iteration)
 bool iteration_is_serving_voter(const struct iteration *iteration)
 {
     return iteration->membership == MEMBERSHIP_VOTER && iteration->own.has_quorum;
+}
+
+bool iteration_forbids_etcd(const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+
+    return iteration->plan == PLAN_REFUSED || iteration->plan == PLAN_REMOVED ||
+           set_record_restore_stops(&usher->record, usher->settings->join.slot_name);
 }
 
 bool iteration_is_leader(const struct iteration *iteration)

@@ -33,4 +33,7 @@
       "check the peer URL's host name, port and certificate; the other members' etcd logs show the connection error")  \
     X(612, UNREADY_DOWN, "unready-down", "HTTP", "nothing listens at the local etcd's client URL",                     \
       "start etcd, or check its log for why it stopped. If it serves at another address, set --local-endpoint to "     \
-      "that client URL")
+      "that client URL")                                                                                               \
+    X(613, ETCD_HUNG, "etcd-hung", "A hung etcd", "killed the local etcd, so that it is restarted",                    \
+      "read the end of its log (`kubectl logs POD -c etcd --previous`). If this repeats, check the node's disk and "   \
+      "memory, and that --local-endpoint is etcd's client URL")

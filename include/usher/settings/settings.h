@@ -112,6 +112,7 @@ struct settings {
     int64_t orphan_after_ms;        /* default 30 s */
     int64_t ghost_after_ms;         /* default 5 min */
     int64_t janitor_after_ms;       /* 0 = off */
+    int64_t restart_hung_after_ms;  /* 0 = off */
     unsigned min_voters;            /* default 3 */
     char listen[URL_BYTES];         /* default ":2383" */
     int64_t timeout_ms;             /* --timeout; 0 = none */

@@ -262,6 +262,7 @@ static void help_shows_every_flag(void **state)
                                          "remote-key",
                                          "remote-user",
                                          "janitor-after",
+                                         "restart-hung-after",
                                          "remote-password-file",
                                          "promote-orphans",
                                          "render-config",

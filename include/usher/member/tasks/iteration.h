@@ -107,6 +107,8 @@ int64_t iteration_without_quorum_ms(const struct iteration *iteration);
 bool iteration_has_member_list(const struct iteration *iteration);
 /* Returns true if our member is a voter, and our etcd served a linearizable read in this iteration. */
 bool iteration_is_serving_voter(const struct iteration *iteration);
+/* Returns true if the start plan, or a restore request, forbids our etcd to run. */
+bool iteration_forbids_etcd(const struct iteration *iteration);
 /* Returns true if our etcd reports itself as the leader. */
 bool iteration_is_leader(const struct iteration *iteration);
 /* Returns true if a linearizable member list of our cluster contains our member, and our etcd responds. State outside
