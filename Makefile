@@ -209,13 +209,13 @@ $(BUILD)/sim: $(call objects_of,$(SIM_SOURCES) $(STUB_SOURCES)) $(LIBRARY)
 
 # The launcher must run in images without libraries, so it is small, static and needs only libc: musl if that is
 # installed, else glibc.
-LAUNCHER_SOURCES := $(sort $(wildcard agent/launcher/*.c)) agent/cluster/version.c agent/cluster/etcd_flags.c agent/cluster/duration.c agent/net/url.c # the launcher checks versions, flags, durations and URLs as the agent does
+LAUNCHER_SOURCES := $(sort $(wildcard agent/launcher/*.c)) agent/cluster/version.c agent/cluster/etcd_flags.c agent/cluster/duration.c agent/net/url.c agent/net/proxy.c # the launcher checks versions, flags, durations and URLs as the agent does
 LAUNCHER_CC ?= $(if $(filter release debug static,$(FLAVOUR)),$(or $(shell command -v musl-gcc),$(CC)),$(CC))
 LAUNCHER_CFLAGS := -std=c17 -Os -D_GNU_SOURCE -Iinclude $(WARNINGS) $(if $(filter 1,$(WERROR)),-Werror) \
 	-fstack-protector-strong -fno-delete-null-pointer-checks -fno-strict-overflow -fno-strict-aliasing -fno-asynchronous-unwind-tables \
 	-ffunction-sections -fdata-sections
 LAUNCHER_LDFLAGS := -static -s -Wl,--gc-sections,--build-id=none -Wl,-z,relro,-z,now,-z,noexecstack
-$(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) include/usher/launcher/trial_protocol.h include/usher/launcher/control_protocol.h include/usher/cluster/version.h include/usher/etcd_releases.h include/usher/cluster/etcd_flags.h include/usher/cluster/duration.h include/usher/net/url.h $(BUILD)/flags
+$(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) include/usher/launcher/trial_protocol.h include/usher/launcher/control_protocol.h include/usher/cluster/version.h include/usher/etcd_releases.h include/usher/cluster/etcd_flags.h include/usher/cluster/duration.h include/usher/net/url.h include/usher/net/proxy.h $(BUILD)/flags
 	$(call say,LD,'$@ (static)')
 	$(Q)$(LAUNCHER_CC) $(LAUNCHER_CFLAGS) $(LAUNCHER_SOURCES) $(LAUNCHER_LDFLAGS) -o $@
 

@@ -85,6 +85,7 @@ static const struct {
     {"OtherClusterMember", .reason = "other-cluster-member"},
     {"PeerCertificateUntrusted", .reason = "peer-certificate-untrusted"},
     {"PeerUrlCorrected", .reason = "url-corrected"},
+    {"PeerUrlProxied", .reason = "peer-url-proxied"},
     {"PeerUrlStale", .sentence = "this member's peer URL in the member list differs from the configured one"},
     {"Promoted", .reason = "promote"},
     {"RestartHeld", .reason = "restart-quorum"},

@@ -13,6 +13,7 @@
 #include "usher/cluster/version.h"
 #include "usher/etcd_releases.h"
 #include "usher/launcher/trial_protocol.h"
+#include "usher/net/proxy.h"
 
 enum { QUERY_LIMIT_MS = 5000, OUTPUT_BYTES = 256, VERSION_TEXT_BYTES = 32 };
 
@@ -191,6 +192,16 @@ static bool has_one_client_listener(char **argv)
     const char *http_urls = etcd_setting_value(argv, "listen-client-http-urls", "ETCD_LISTEN_CLIENT_HTTP_URLS");
 
     return (urls == NULL || strchr(urls, ',') == NULL) && (http_urls == NULL || http_urls[0] == '\0');
+}
+
+void report_proxy_variables(void)
+{
+    static struct proxy_variables variables;
+    static char text[PROXY_TEXT_BYTES];
+
+    proxy_read_environment(environ, &variables);
+    if (concatenate(text, sizeof text, variables.http, "\n", variables.https, "\n", variables.no_proxy, END))
+        (void)write_in_plan_directory(ETCD_PROXY_FILE, text);
 }
 
 void report_etcd_limits(char **argv)

@@ -78,6 +78,8 @@ bool can_bump_revision(const char *program);
 /* Saves etcd's quota, election timeout and number of client listeners, and the image's restore tool, in the plan
  * directory, as far as `argv` shows them. Best effort. */
 void report_etcd_limits(char **argv);
+/* Likewise the proxy variables that etcd inherits. */
+void report_proxy_variables(void);
 
 /* Binds ETCD_STOP_SOCKET and ETCD_KILL_SOCKET, which etcd inherits. Best effort: without them, etcd is stopped by its
  * liveness probe or by hand. */

@@ -193,6 +193,7 @@ static int launch(char **argv, bool leaves_first)
 
     catch_signals(true);
     report_etcd_limits(argv);
+    report_proxy_variables();
     if (!wait_for_plan(argv))
         return stop_signal != 0 ? 128 + stop_signal : EXIT_REFUSED;
     if (!rewrite_for_plan(&plan, argv))
@@ -238,6 +239,7 @@ int main(int argc, char *argv[])
         return code < 0 ? EXIT_FAILED : code;
     }
     if (argc >= 3 && strcmp(argv[1], "ask-version") == 0) {
+        report_proxy_variables();
         run_trial_before_init(argv + 2);
         if (report_etcd_version(argv[2]))
             return EXIT_DONE;

@@ -256,7 +256,7 @@ void survey_agent(const struct world *world, const struct member_list *list, str
         out[i] = (struct agent_report){0};
         if (!member_id_is_known(only) || member_id_equals(member->id, only))
             queries[count++] =
-                (struct member_query){.agent = {member->id, urls->count > 0 ? urls->url[0] : "", &out[i]}};
+                (struct member_query){.agent = {member->id, urls->count > 0 ? urls->url[0] : "", &out[i], NULL}};
     }
     if (count > 0)
         world->etcd.ask(world->self, queries, count, deadline);

@@ -389,6 +389,7 @@ static void collect_facts(struct preflight *preflight, struct deadline end)
     survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &preflight->facts.health);
     observe_member_versions(usher);
     observe_v2_keys(usher);
+    observe_proxy(usher);
     find_local_member(preflight);
     if (is_helper_pod)
         usher->facts.free_bytes = -1;

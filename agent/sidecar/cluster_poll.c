@@ -49,8 +49,8 @@ static void add_member(struct round *round, const struct settings *settings, con
     member->urls[0] = is_own ? settings->local_endpoint : row->client_url;
     member->url_count = member->urls[0][0] != '\0' ? 1 : 0;
     if (!is_own) /* a joining member has no client URL yet, but its peer URL leads to the same pod */
-        member->agent =
-            (struct agent_query){row->id, row->is_started ? row->client_url : row->peer_url, &round->agents[index]};
+        member->agent = (struct agent_query){row->id, row->is_started ? row->client_url : row->peer_url,
+                                             &round->agents[index], NULL};
     if (row->is_leader)
         round->survey.leader = row->id;
 }
@@ -86,6 +86,10 @@ static void take_member(struct round *round, size_t index, uint64_t newest, int6
     if (has_agent) {
         row->disk = agent->disk;
         row->disk_at_ms = at_ms;
+    }
+    if (has_agent && row->slot[0] != '\0') {
+        memcpy(row->node, agent->node, sizeof row->node);
+        row->node_at_ms = at_ms;
     }
 }
 

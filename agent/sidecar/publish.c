@@ -284,6 +284,21 @@ static void update_disk(const struct sidecar *sidecar, struct published_member *
     }
 }
 
+static void update_node(const struct sidecar *sidecar, struct published_member *row, int64_t now_ms)
+{
+    const struct member_nodes *others = sidecar->report.other_nodes;
+
+    row->node[0] = '\0';
+    row->node_at_ms = others != NULL ? others->read_at_ms : 0;
+    for (size_t i = 0; others != NULL && i < others->count; i++)
+        if (member_id_equals(others->of[i].id, row->id))
+            memcpy(row->node, others->of[i].node, sizeof row->node);
+    if (member_id_equals(row->id, sidecar->iteration.id)) {
+        memcpy(row->node, sidecar->report.status.node, sizeof row->node);
+        row->node_at_ms = now_ms;
+    }
+}
+
 static void fill_members(const struct sidecar *sidecar, const struct published_member *before, size_t before_count,
                          struct published_status *out)
 {
@@ -302,6 +317,7 @@ static void fill_members(const struct sidecar *sidecar, const struct published_m
         take_survey(&sidecar->report, row, now_ms);
         update_row(sidecar, row, now_ms);
         update_disk(sidecar, row, now_ms);
+        update_node(sidecar, row, now_ms);
         row->is_corrupt = alarm_list_has(&sidecar->report.status.alarms, ALARM_CORRUPT, row->id);
         row->has_no_space = alarm_list_has(&sidecar->report.status.alarms, ALARM_NO_SPACE, row->id);
     }
@@ -314,6 +330,7 @@ static void fill_reports(const struct sidecar *sidecar, struct published_status 
 
     out->tasks = report->status;
     (void)add_warning(out, report->other_cluster_warning);
+    (void)add_warning(out, report->proxy_warning);
     (void)add_warning(out, report->corrupt_alarm);
     /* Of the warnings about space, the most specific one is enough. */
     if (!add_warning(out, report->database_is_full) && !add_warning(out, report->no_space_alarm))

@@ -52,6 +52,10 @@ const struct task_row task_table[] = {
     {&task_data, PHASE_AS_TIME_ALLOWS, 0},
     /* after a join: do our etcd's flags match the others'? */
     {&task_flags, PHASE_AS_TIME_ALLOWS, TASK_OPTIONAL},
+    /* does our etcd reach its peers through an HTTP proxy? */
+    {&task_proxy, PHASE_AS_TIME_ALLOWS, TASK_OPTIONAL | TASK_OUTLIVES_CLUSTER},
+    /* on which nodes do the members of our set run? */
+    {&task_nodes, PHASE_AS_TIME_ALLOWS, TASK_OPTIONAL | TASK_OUTLIVES_CLUSTER},
     /* without a set record: could our member bootstrap a second cluster? */
     {&task_clusters, PHASE_AS_TIME_ALLOWS, 0},
     /* is a cluster that ours replaced, or that replaced ours, running too? */

@@ -171,11 +171,29 @@ static void write_site_quorum(struct bounded_text *text, const char *name, const
     sample(text, name, sites_find_majority(&sites) < sites.count);
 }
 
-/* Versions come from etcd, so unexpected characters are replaced before they reach a label. */
-static void write_versions(struct bounded_text *text, const char *name, const json_t *members)
+/* The text comes from etcd or another agent, so unexpected characters are replaced before they reach a label. */
+static void copy_label(const char *value, char *out, size_t out_bytes)
 {
     static const char plain[] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-+_";
 
+    snprintf(out, out_bytes, "%s", value);
+    for (char *at = out + strspn(out, plain); *at != '\0'; at += strspn(at, plain))
+        *at = '_';
+}
+
+static void write_node_quorum(struct bounded_text *text, const char *name, const json_t *members)
+{
+    const char *node = display_find_critical_node(members);
+    char label[NAME_BYTES];
+
+    if (node == NULL)
+        return;
+    copy_label(node[0] != '\0' ? node : "none", label, sizeof label);
+    labelled(text, name, "node_name", label, node[0] != '\0');
+}
+
+static void write_versions(struct bounded_text *text, const char *name, const json_t *members)
+{
     for (size_t i = 0; i < json_array_size(members); i++) {
         const char *version = json_text_of(json_array_get(members, i), "version");
         char label[VERSION_BYTES];
@@ -184,9 +202,7 @@ static void write_versions(struct bounded_text *text, const char *name, const js
             first++;
         if (first < i || version[0] == '\0')
             continue;
-        snprintf(label, sizeof label, "%s", version);
-        for (char *at = label + strspn(label, plain); *at != '\0'; at += strspn(at, plain))
-            *at = '_';
+        copy_label(version, label, sizeof label);
         labelled(text, name, "version", label, 1);
     }
 }
@@ -223,7 +239,7 @@ static const struct metric metrics[] = {
     {"startup_done", "startup_done", write_gauge,
      "1 if /startupz passes (the agent has written a start plan since it started), otherwise 0."},
     {"etcd_live", "etcd_live", write_gauge,
-     "1 if /etcd/livez, the liveness probe of the etcd container, passes, otherwise 0."},
+     "1 if /etcd/livez passes (etcd's client port is open, or its start is on hold), otherwise 0."},
     {"ready_check", "ready_checks", write_checks,
      "1 if a check of /readyz passes, otherwise 0. Label check: the name of the check, as in /readyz?verbose."},
     {"loop_turn_age_seconds", "age_seconds.loop_turn", write_age,
@@ -289,6 +305,9 @@ static const struct metric metrics[] = {
     {"side_has_quorum", "", write_site_quorum,
      "1 if the voters span several sites (Kubernetes clusters or StatefulSets) and one site holds a majority, so "
      "that losing it loses quorum, otherwise 0."},
+    {"node_has_quorum", "cluster.members", write_node_quorum,
+     "1 if there are at least three voters, and losing one Kubernetes node would lose the quorum, otherwise 0. Label "
+     "node_name: that node, or none. Absent if it depends on voters whose node is unknown."},
     {"etcd_version_info", "cluster.members", write_versions,
      "Always 1, with one series for each etcd version seen in the cluster. Label version: the etcd version."},
     {"client_connections", "clients.connections", write_gauge,

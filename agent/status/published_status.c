@@ -141,6 +141,8 @@ static void merge_member(const struct published_member *polled, struct published
     }
     if (polled->disk_at_ms > row->disk_at_ms)
         row->disk = polled->disk;
+    if (polled->node_at_ms > row->node_at_ms)
+        memcpy(row->node, polled->node, sizeof row->node);
     row->has_lag = polled->has_lag;
     row->lag = polled->lag;
     row->has_connections = polled->has_connections;

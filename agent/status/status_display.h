@@ -72,6 +72,9 @@ struct display {
 
 /* Groups the document's array of members. */
 void display_find_sites(const json_t *array, struct sites *out);
+/* Returns a node without which the other voters are no quorum, or "" if there is none. Returns NULL if that is unknown,
+ * as it is outside Kubernetes. With fewer than three voters no node may fail anyway, and none is named. */
+const char *display_find_critical_node(const json_t *members);
 /* Builds the display, which borrows from `status`. Release it with free(). Returns NULL if out of memory. */
 struct display *display_new(const json_t *status);
 /* Writes a member's display name, which includes its site if another member has the same name. */
@@ -91,6 +94,7 @@ bool display_summarize_restore(const json_t *status, const struct summary_sink *
 void display_summarize(const struct display *display, const json_t *status, const struct summary_sink *sink);
 void summary_printf(const struct summary_sink *sink, const char *label, enum tone tone, const char *format, ...)
     USHER_PRINTF(4, 5);
-/* Parts of display_summarize(): the sites, and unreachable members (status_topology.c). */
+/* Parts of display_summarize(): the sites, the nodes, and unreachable members (status_topology.c). */
+void display_summarize_nodes(const struct display *display, const json_t *status, const struct summary_sink *sink);
 void display_summarize_sites(const struct display *display, const json_t *status, const struct summary_sink *sink);
 void display_summarize_network(const struct display *display, const struct summary_sink *sink);

@@ -177,6 +177,7 @@ static void put_reported(json_t **object, const struct published_status *publish
         json_boolean(is_own ? published->schedule.failure[0] != '\0' : member->snapshot_failed));
     put(object, "reaches", reaches_object(published, member));
     put(object, "disk", disk_object(&member->disk));
+    put(object, "node", text_or_null(member->node));
 }
 
 static json_t *member_object(const struct published_status *published, const struct published_member *member,
@@ -389,6 +390,14 @@ static json_t *restore_object(const struct published_status *published)
     return restore;
 }
 
+static json_t *proxy_object(const struct proxy_variables *proxy)
+{
+    if (proxy->http[0] == '\0' && proxy->https[0] == '\0')
+        return json_null();
+    return json_pack("{so so so}", "http", text_or_null(proxy->http), "https", text_or_null(proxy->https), "no_proxy",
+                     foreign_text(proxy->no_proxy));
+}
+
 static void put_leave_and_counters(json_t **root, const struct published_status *published)
 {
     json_t *leave = json_object();
@@ -472,6 +481,8 @@ json_t *status_json_new(const struct published_status *published, const char *ve
     put(&root, "restore", restore_object(published));
     put_leave_and_counters(&root, published);
     put(&root, "disk", disk_object(&published->tasks.disk));
+    put(&root, "node", text_or_null(published->tasks.node));
+    put(&root, "etcd_proxy", proxy_object(&published->tasks.proxy));
     put(&root, "commit", text_or_null(build_commit()));
     put(&root, "capabilities", json_pack("[ss]", CAPABILITY_RESTORE_REQUEST, CAPABILITY_RESTORE_TRIAL));
     return root;

@@ -448,6 +448,7 @@ void display_summarize(const struct display *display, const json_t *status, cons
     print_quorum(display, status, sink);
     next_is_printed = is_being_replaced(status) || print_missing_voters(display, status, sink);
     display_summarize_sites(display, status, sink);
+    display_summarize_nodes(display, status, sink);
     display_summarize_network(display, sink);
     print_disks(display, status, sink);
     print_other_learners(display, status, sink);

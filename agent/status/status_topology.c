@@ -1,8 +1,10 @@
-/* Summary lines on whether the quorum survives the loss of a site, and which members cannot reach which peer URLs. */
+/* Summary lines on whether the quorum survives the loss of a site or a node, and which members cannot reach which peer
+ * URLs. */
 #include <stdint.h>
 #include <string.h>
 
 #include "status_display.h"
+#include "usher/cluster/quorum.h"
 #include "usher/util/bounded_text.h"
 
 enum { SITES_BYTES = 1000, NETWORK_BYTES = 4000 };
@@ -67,6 +69,56 @@ void display_summarize_sites(const struct display *display, const json_t *status
         (void)bounded_text_printf(&text, "; losing %s stops all writes", display->sites.names[majority]);
     sink->on_line(sink->self, "sites", has_quorum ? TONE_WARNING : TONE_PLAIN, bounded_text_c(&text));
     bounded_text_done(&text);
+}
+
+/* --- nodes -------------------------------------------------------------------------------------------------------- */
+/* NULL counts all voters. */
+static size_t count_voters_on(const json_t *array, const char *node)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        const json_t *member = json_array_get(array, i);
+        count += value_is_voter(member) && (node == NULL || json_text_is(member, "node", node)) ? 1 : 0;
+    }
+    return count;
+}
+
+const char *display_find_critical_node(const json_t *array)
+{
+    enum { FAULT_TOLERANT_VOTERS = 3 };
+    size_t voters = count_voters_on(array, NULL);
+    bool are_all_known = voters > 0;
+
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        const char *node = json_text_of(json_array_get(array, i), "node");
+        if (!value_is_voter(json_array_get(array, i)))
+            continue;
+        are_all_known &= node[0] != '\0';
+        if (node[0] != '\0' && voters >= FAULT_TOLERANT_VOTERS &&
+            voters - count_voters_on(array, node) < quorum_size(voters))
+            return node;
+    }
+    return are_all_known ? "" : NULL;
+}
+
+void display_summarize_nodes(const struct display *display, const json_t *status, const struct summary_sink *sink)
+{
+    const json_t *array = json_object_get(json_object_get(status, "cluster"), "members");
+    const char *node = display_find_critical_node(array);
+    char names[SITES_BYTES] = "";
+
+    if (node == NULL || node[0] == '\0')
+        return;
+    for (size_t i = 0; i < display->count; i++) {
+        char name[CELL_BYTES];
+        if (!value_is_voter(display->rows[i].member) || !json_text_is(display->rows[i].member, "node", node))
+            continue;
+        display_name(display, i, name);
+        text_append(names, sizeof names, ", ", "%s", name);
+    }
+    summary_printf(sink, "nodes", TONE_WARNING, "%.253s has %zu of %zu voters (%s): losing that node stops all writes",
+                   node, count_voters_on(array, node), count_voters_on(array, NULL), names);
 }
 
 /* --- network ------------------------------------------------------------------------------------------------------ */

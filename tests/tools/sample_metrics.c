@@ -12,6 +12,7 @@ int main(void)
     published_status_init(&snapshot);
     snapshot.member_count = 1;
     snprintf(snapshot.members[0].version, sizeof snapshot.members[0].version, "3.6.0");
+    snprintf(snapshot.members[0].node, sizeof snapshot.members[0].node, "a");
     snapshot.other_learner.id.value = 1;
     snapshot.tasks.alarms.is_known = true;
     snapshot.tasks.archives.is_known = true;

@@ -181,6 +181,7 @@ static void parse_report(const json_t *status, struct agent_report *out)
     out->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
     out->wants_to_lead = json_is_true(json_object_get(status, "wants_to_lead"));
     out->disk = parse_disk(status);
+    (void)json_read_text(status, "node", out->node, sizeof out->node);
     parse_learner(json_object_get(status, "learner"), &out->learner);
     out->changes = parse_changes(status);
     out->origin = origin_read(json_object_get(json_object_get(status, "snapshots"), "origin"));
@@ -189,6 +190,17 @@ static void parse_report(const json_t *status, struct agent_report *out)
     out->free_bytes = json_integer_value(free_bytes);
     out->has_connections = connections >= 0;
     out->connections = out->has_connections ? (uint64_t)connections : 0;
+}
+
+static void parse_proxy(const json_t *status, const struct url_list *dialed, struct proxied_url *out)
+{
+    const json_t *reported = json_object_get(status, "etcd_proxy");
+    struct proxy_variables variables = {0};
+
+    (void)json_read_text(reported, "http", variables.http, sizeof variables.http);
+    (void)json_read_text(reported, "https", variables.https, sizeof variables.https);
+    if (json_read_text(reported, "no_proxy", variables.no_proxy, sizeof variables.no_proxy))
+        (void)proxied_url_find(&variables, dialed, out);
 }
 
 /* Another member's agent may listen on one of the ports that were tried. */
@@ -203,6 +215,8 @@ void etcd_agent_take_reply(const struct agent_query *query, const struct http_re
     out->is_taking_snapshot |= json_is_true(json_object_get(snapshots, "is_taking"));
     if (member_id_equals((struct member_id){status_id(status, "member_id")}, query->member))
         parse_report(status, out);
+    if (out->responded && query->dialed != NULL)
+        parse_proxy(status, query->dialed, &out->proxied);
     json_decref(status);
 }
 

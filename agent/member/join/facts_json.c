@@ -196,6 +196,7 @@ static const struct field root_fields[] = {
     {"etcd-tried", FIELD_BOOL, AT(join_facts, etcd_is_tried)},
     {"etcd-starts", FIELD_ENUM, AT(join_facts, etcd_starts), .names = tri_names},
     {"voters-in-sync", FIELD_COUNT, AT(join_facts, voters_in_sync), ONLY_IF(join_facts, sync_is_asked)},
+    {"proxy-variable", FIELD_TEXT, AT(join_facts, proxied.variable)},
     {"data-denied", FIELD_BOOL, AT(join_facts, wal.is_denied)},
     {"called", FIELD_ENUM, AT(join_facts, is_dialed), .names = tri_names},
     {"has-own-list", FIELD_BOOL, AT(join_facts, has_own_list)},

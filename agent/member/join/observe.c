@@ -296,6 +296,7 @@ static void clear_late_facts(struct join_facts *facts)
     facts->bootstrap = (struct bootstrap_facts){0};
     facts->restore = RESTORE_UNKNOWN;
     facts->reachability = (struct reachability_facts){0};
+    facts->proxied = (struct proxied_url){0};
     facts->has_v2_keys = facts->etcd_starts = facts->is_dialed = TRI_UNKNOWN;
     facts->plan_restores = facts->others_may_run = facts->etcd_is_tried = facts->sync_is_asked = false;
 }

@@ -102,6 +102,7 @@ static void read_fact(struct usher *usher, const struct join_need *need)
     case JOIN_FACT_LOG: observe_log(usher); break;
     case JOIN_FACT_V2_KEYS: observe_v2_keys(usher); break;
     case JOIN_FACT_TRIAL: observe_trial(usher); break;
+    case JOIN_FACT_PROXY: observe_proxy(usher); break;
     case JOIN_FACT_SYNC: observe_sync(usher); break;
     case JOIN_FACT_NONE:
     case JOIN_FACT_COUNT: break;

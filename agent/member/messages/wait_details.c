@@ -70,6 +70,15 @@ static void add_missing_voters(const struct usher *usher, char *out, size_t out_
                         member_text(usher, &view->list.members[i], member));
 }
 
+static void describe_proxied(const struct usher *usher, char *out, size_t out_bytes)
+{
+    const struct proxied_url *proxied = &usher->facts.proxied;
+    const struct member *by = member_list_find(&usher->view.list, proxied->by);
+
+    snprintf(out, out_bytes, "%s is set for the etcd of %.100s, and its NO_PROXY does not cover %s", proxied->variable,
+             by != NULL ? usher_name_of(usher, by) : "this member", proxied->url);
+}
+
 void wait_details_describe(const struct usher *usher, const struct join_decision *decision, char *out, size_t out_bytes)
 {
     const struct member *member = member_list_find(&usher->view.list, decision->target);
@@ -89,6 +98,7 @@ void wait_details_describe(const struct usher *usher, const struct join_decision
                  (long long)(join_expected_db_bytes(&usher->view) / MB), (long long)(usher->facts.quota_bytes / MB));
         break;
     case REASON_ETCD_CANNOT_START: snprintf(out, out_bytes, "%s", usher->observed.etcd_error); break;
+    case REASON_PEER_URL_PROXIED: describe_proxied(usher, out, out_bytes); break;
     case REASON_BOOTSTRAP_FROM_SNAPSHOT:
     case REASON_SNAPSHOT_COMES:
     case REASON_NO_SNAPSHOT:

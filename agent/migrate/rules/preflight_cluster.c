@@ -229,6 +229,8 @@ static bool downgrade_is_on(const struct preflight_facts *facts)
     return preflight_list(facts) != NULL && facts->join->downgrade_to[0] != '\0';
 }
 
+static bool a_proxy_applies(const struct preflight_facts *facts) { return facts->join->proxied.variable[0] != '\0'; }
+
 static bool has_v2_keys(const struct preflight_facts *facts) { return facts->join->has_v2_keys == TRI_YES; }
 
 static bool version_is_not_given(const struct preflight_facts *facts)
@@ -353,6 +355,7 @@ static const struct preflight_row rows[] = {
     {SEVERITY_STOP, NULL, WHEN(.holds = single_voter_is_too_old), SEEN_VERSIONS,
      .reason = REASON_SINGLE_MEMBER_TOO_OLD},
     {SEVERITY_STOP, NULL, WHEN(.holds = has_v2_keys), SEEN_VERSIONS, .reason = REASON_V2_KEYS},
+    {SEVERITY_STOP, NULL, WHEN(.holds = a_proxy_applies), SEEN_JOIN, .reason = REASON_PEER_URL_PROXIED},
     {SEVERITY_STOP, NULL, WHEN(.holds = downgrade_is_on), SEEN_JOIN, .reason = REASON_DOWNGRADE_IS_ON,
      .command = COMMAND_CANCEL_DOWNGRADE},
     {SEVERITY_STOP, "alarm-no-space", WHEN(.holds = is_full), SEEN_ALARMS,

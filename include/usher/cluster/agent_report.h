@@ -7,6 +7,7 @@
 #include "usher/cluster/api_facts.h"
 #include "usher/cluster/location_report.h"
 #include "usher/cluster/member_list.h"
+#include "usher/cluster/proxied_url.h"
 #include "usher/cluster/shipping_report.h"
 #include "usher/cluster/taken_snapshot.h"
 
@@ -40,6 +41,16 @@ struct member_disks {
     } of[MEMBERS_MAX];
 };
 
+/* The Kubernetes nodes of the other members of our set, as their agents report them. */
+struct member_nodes {
+    int64_t read_at_ms;
+    size_t count;
+    struct {
+        struct member_id id;
+        char node[NAME_BYTES];
+    } of[MEMBERS_MAX];
+};
+
 /* A learner's progress. */
 struct learner_report {
     bool is_known;
@@ -69,6 +80,8 @@ struct agent_report {
     struct shipping_report changes;
     struct cluster_origin origin; /* of `cluster` */
     bool snapshot_failed;         /* it failed to take the last snapshot that was due */
+    char node[NAME_BYTES];        /* of its pod; "" = unknown */
+    struct proxied_url proxied;   /* one of the URLs in the query, if its etcd would use a proxy for it */
     bool has_free_bytes, has_connections;
     int64_t free_bytes;   /* on the data volume */
     uint64_t connections; /* from remote clients */

@@ -8,6 +8,7 @@
 #include "usher/cluster/bootstrap_facts.h"
 #include "usher/cluster/cluster_view.h"
 #include "usher/cluster/permit.h"
+#include "usher/cluster/proxied_url.h"
 #include "usher/cluster/set_record.h"
 #include "usher/cluster/url_holder.h"
 
@@ -217,5 +218,6 @@ struct join_facts {
     size_t voters_in_sync; /* voters that respond and have caught up */
     enum tri etcd_starts;  /* the result of the trial start; unknown if none was possible */
     struct reachability_facts reachability;
+    struct proxied_url proxied; /* read only before a member add */
     struct join_settings settings;
 };

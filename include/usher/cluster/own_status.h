@@ -41,6 +41,8 @@ struct task_status {
     enum tri auth_is_enabled;           /* auth_task.c: checked only with --user */
     struct pod_termination end;         /* leave.c: our pod's termination, for the members of other sets */
     struct last_data last_data;         /* last_data_task.c: zeroed unless the quorum has been lost for a while */
+    struct proxy_variables proxy;       /* proxy_task.c: of our etcd */
+    char node[NAME_BYTES];              /* nodes_task.c: of our pod; "" = unknown */
 
     /* -- certificates_task.c -- */
     int64_t certificate_until_s;            /* earliest known expiry, in Unix seconds; 0 = unknown */

@@ -64,8 +64,9 @@ enum status_source {
 
 struct agent_query {
     struct member_id member;
-    const char *url;             /* one of that member's URLs; its agent runs on the same host */
-    struct agent_report *report; /* zeroed by the caller; NULL = do not ask */
+    const char *url;               /* one of that member's URLs; its agent runs on the same host */
+    struct agent_report *report;   /* zeroed by the caller; NULL = do not ask */
+    const struct url_list *dialed; /* the peer URLs for the report's `proxied`; NULL = none */
 };
 
 /* Questions to one etcd, or to one agent. The results must be zeroed on entry. */

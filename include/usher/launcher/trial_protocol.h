@@ -39,6 +39,8 @@
 #define ETCD_ELECTION_FILE "etcd-election-timeout"
 /* Likewise the number of URLs on which it listens for clients, for a drain: "1" or "several". */
 #define ETCD_LISTENERS_FILE "etcd-client-listeners"
+/* Likewise the three fields of its struct proxy_variables (net/proxy.h), separated by newlines. */
+#define ETCD_PROXY_FILE "etcd-proxy"
 /* A copy of --peer-trusted-ca-file, made as etcd starts, which is the only time that etcd reads it. */
 #define ETCD_PEER_CA_FILE "etcd-peer-ca.crt"
 /* A datagram socket that etcd inherits from the launcher. A datagram makes the kernel send it SIGTERM. */

@@ -95,4 +95,8 @@
       NO_ACTION("nothing. If this persists, etcd's container is not starting: check `kubectl describe pod`"))          \
     X(168, ETCD_CANNOT_START, "etcd-cannot-start", "J10",                                                              \
       "etcd failed its trial start, so this pod was not added to the cluster",                                         \
-      "correct the flag, variable, file or address that etcd's error names; the agent retries automatically")
+      "correct the flag, variable, file or address that etcd's error names; the agent retries automatically")          \
+    X(174, PEER_URL_PROXIED, "peer-url-proxied", "J10",                                                                \
+      "etcd would reach a peer through an HTTP proxy, and exits if that answers 403",                                  \
+      "add the peers' domain to NO_PROXY for every member's etcd, and restart those members. A rollout waits for a "   \
+      "pod that has not joined, so scale down first")

@@ -58,6 +58,8 @@ struct published_member {
     int64_t received_at_ms;
     struct disk_report disk; /* as its own agent reports it */
     int64_t disk_at_ms;      /* when that agent was asked */
+    char node[NAME_BYTES];   /* likewise, for a member of our set; "" = unknown */
+    int64_t node_at_ms;
 
     /* -- from the last round (see below); unknown if there was no recent round -- */
     bool has_lag, has_connections;

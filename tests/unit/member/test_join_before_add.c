@@ -30,6 +30,8 @@ static void set_reachability(struct bench *b, enum reach reach)
 static void not_probed(struct bench *b) { memset(&b->facts.reachability, 0, sizeof b->facts.reachability); }
 static void unchanged(struct bench *b) { (void)b; }
 
+static void proxy_applies(struct bench *b) { b->facts.proxied = (struct proxied_url){.variable = "HTTP_PROXY"}; }
+
 /* -- the volume -- */
 static void set_sizes(struct bench *b, int64_t free_mb, int64_t database_mb)
 {
@@ -157,6 +159,7 @@ static const struct row rows[] = {
     {"this agent removed a member 100 ms ago", our_own_removal, REASON_REMOVAL_SPACING, 0},
     {"the trial start of etcd is in progress", etcd_is_tried, REASON_ETCD_IS_TRIED, 0},
     {"the trial start of etcd succeeded", etcd_starts, REASON_ADD_LEARNER, 0},
+    {"a proxy variable applies to a peer URL", proxy_applies, REASON_PEER_URL_PROXIED, 0},
     {"a removal in this millisecond", removed_just_now, REASON_REMOVAL_SPACING, 0},
     {"a removal 1.1 s ago", removed_long_enough_ago, REASON_ADD_LEARNER, 0},
     {"the first member's name does not exist", first_name_is_unknown, REASON_NAME_UNKNOWN, BENCH_OURS + 1},
@@ -181,9 +184,11 @@ static void row_gives_its_decision(void **state)
     row->arrange(bench);
     decision = join_decide(&bench->facts);
     assert_string_equal(reason_name(decision.reason), reason_name(row->reason));
-    assert_int_equal(decision.action, row->reason == REASON_ADD_LEARNER || row->reason == REASON_ADD_VOTER ? JOIN_ADD
-                                      : row->reason == REASON_SINGLE_MEMBER_TOO_OLD                        ? JOIN_REFUSE
-                                                                                                           : JOIN_WAIT);
+    assert_int_equal(decision.action,
+                     row->reason == REASON_ADD_LEARNER || row->reason == REASON_ADD_VOTER ? JOIN_ADD
+                     : row->reason == REASON_SINGLE_MEMBER_TOO_OLD || row->reason == REASON_PEER_URL_PROXIED
+                         ? JOIN_REFUSE
+                         : JOIN_WAIT);
     assert_int_equal(decision.target.value, row->target);
     assert_int_equal(decision.again_in_ms,
                      decision.action == JOIN_WAIT ? bench_again_ms(&bench->facts, decision.reason) : 0);

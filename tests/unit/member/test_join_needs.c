@@ -40,9 +40,10 @@ static void assert_needs_from(enum join_fact last, const enum join_fact *expecte
 static void an_add_needs_every_check_before_it(void **state)
 {
     (void)state;
-    ASSERT_NEEDS(JOIN_FACT_QUOTA, JOIN_FACT_REACHABILITY, JOIN_FACT_URL_LISTENER, JOIN_FACT_V2_KEYS, JOIN_FACT_TRIAL);
+    ASSERT_NEEDS(JOIN_FACT_QUOTA, JOIN_FACT_REACHABILITY, JOIN_FACT_URL_LISTENER, JOIN_FACT_V2_KEYS, JOIN_FACT_TRIAL,
+                 JOIN_FACT_PROXY);
     bench->facts.quota_bytes = INT64_C(1) << 31;
-    ASSERT_NEEDS(JOIN_FACT_REACHABILITY, JOIN_FACT_URL_LISTENER, JOIN_FACT_V2_KEYS, JOIN_FACT_TRIAL);
+    ASSERT_NEEDS(JOIN_FACT_REACHABILITY, JOIN_FACT_URL_LISTENER, JOIN_FACT_V2_KEYS, JOIN_FACT_TRIAL, JOIN_FACT_PROXY);
 }
 
 static void an_objection_ends_the_checks(void **state)

@@ -95,6 +95,7 @@ static void added_while_oldest_responded(void)
 }
 
 static void in_a_downgrade(void) { bench_set(join->downgrade_to, VERSION_BYTES, "3.6.0"); }
+static void with_proxy(void) { join->proxied = (struct proxied_url){.variable = "HTTP_PROXY"}; }
 static void with_v2_keys(void) { join->has_v2_keys = TRI_YES; }
 static void known_bad_36(void)
 {
@@ -205,6 +206,7 @@ static const struct check_case cases[] = {
     {"already added, and a member's version is missing", added_while_oldest_responded,
      {"already-member"}, SEVERITY_NOTE},
     {"a downgrade is in progress", in_a_downgrade, {"downgrade-is-on"}, SEVERITY_STOP},
+    {"a proxy for a peer URL", with_proxy, {"peer-url-proxied"}, SEVERITY_STOP},
     {"keys of the v2 API", with_v2_keys, {"v2-keys"}, SEVERITY_STOP},
     {"a version with a known bug", known_bad_36, {"version-known-bad"}, SEVERITY_WARN},
     {"a version with a defragmentation bug", defrag_bug, {"version-known-bad"}, SEVERITY_WARN},

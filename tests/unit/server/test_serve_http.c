@@ -477,6 +477,53 @@ static void assert_side_has_quorum(struct serve_bench *bench, const char *member
                  expected ? "\netcd_usher_side_has_quorum 1\n" : "\netcd_usher_side_has_quorum 0\n");
 }
 
+/* Each letter is a member's node. Lower case is a voter, upper case a learner, and ? a voter on an unknown node. */
+static void publish_nodes(struct serve_bench *bench, const char *nodes)
+{
+    struct published_status *cluster = calloc(1, sizeof *cluster);
+
+    assert_non_null(cluster);
+    serve_bench_publish_well(bench);
+    status_board_read(bench->board, cluster);
+    cluster->member_count = strlen(nodes);
+    for (size_t i = 0; i < cluster->member_count; i++) {
+        cluster->members[i] = (struct published_member){.id = {i + 1}, .is_learner = nodes[i] < 'a' && nodes[i] != '?'};
+        cluster->members[i].node[0] = (char)(nodes[i] == '?' ? 0 : nodes[i] | 0x20);
+    }
+    status_board_publish(bench->board, cluster);
+    free(cluster);
+}
+
+static void a_node_whose_loss_costs_the_quorum_is_named(void **state)
+{
+    static const struct {
+        const char *nodes, *sample; /* NULL = absent */
+    } rows[] = {
+        {"abb", "\"b\"} 1"},
+        {"aaa", "\"a\"} 1"},
+        {"a?a", "\"a\"} 1"},
+        {"abca", "\"a\"} 1"},
+        {"abc", "\"none\"} 0"},
+        {"aa", "\"none\"} 0"},
+        {"aabbc", "\"none\"} 0"},
+        {"abcA", "\"none\"} 0"},
+        {"ab?", NULL},
+        {"", NULL},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        static const char series[] = "\netcd_usher_node_has_quorum{node_name=";
+        const char *found;
+        publish_nodes(*state, rows[i].nodes);
+        http_get(*state, "/metrics", &reply);
+        found = strstr(reply.body, series);
+        if (rows[i].sample == NULL
+                ? found != NULL
+                : found == NULL || strncmp(found + strlen(series), rows[i].sample, strlen(rows[i].sample)) != 0)
+            fail_msg("the nodes %s", rows[i].nodes);
+    }
+}
+
 static void a_site_that_has_a_quorum_alone_is_reported(void **state)
 {
     static const char *const have_it[] = {"wwe", "eww", "wwwee", "wwweeE"}, *const have_none[] = {
@@ -509,6 +556,7 @@ int main(void)
         ROW(metrics_pass_promtool),
         ROW(only_a_full_status_request_triggers_a_poll),
         ROW(a_site_that_has_a_quorum_alone_is_reported),
+        ROW(a_node_whose_loss_costs_the_quorum_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

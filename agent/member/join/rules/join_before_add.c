@@ -244,13 +244,19 @@ bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *o
     return facts->etcd_is_tried && wait_for(facts, NULL, REASON_ETCD_IS_TRIED, JOIN_TRIED_AGAIN_MS, out);
 }
 
+/* A voter that dials us through a proxy exits if the proxy answers 403, and so does our etcd. */
+static bool a_proxy_applies(const struct join_facts *facts, struct join_decision *out)
+{
+    return facts->proxied.variable[0] != '\0' && refuse(facts, REASON_PEER_URL_PROXIED, out);
+}
+
 bool join_object_to_add(const struct join_facts *facts, struct join_decision *out)
 {
     static objection *const objections[] = {
         single_voter_has_no_learners, state_is_unreadable, we_may_not_add,           volume_is_too_small,
         quota_is_too_small,           we_removed_just_now, learner_limit_is_reached, own_url_is_unknown,
         join_own_url_is_held,         a_name_is_unknown,   a_member_has_moved,       names_are_unclear,
-        members_have_v2_keys,         join_object_to_etcd, too_few_are_in_sync,
+        members_have_v2_keys,         join_object_to_etcd, a_proxy_applies,          too_few_are_in_sync,
     };
 
     for (size_t i = 0; i < sizeof objections / sizeof objections[0]; i++)

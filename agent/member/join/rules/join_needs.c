@@ -170,6 +170,7 @@ static bool (*const is_needed[JOIN_FACT_COUNT])(const struct join_facts *, const
     [JOIN_FACT_LOG] = needs_log,
     [JOIN_FACT_V2_KEYS] = would_add,
     [JOIN_FACT_TRIAL] = needs_trial,
+    [JOIN_FACT_PROXY] = would_add,
     [JOIN_FACT_SYNC] = needs_sync,
 };
 

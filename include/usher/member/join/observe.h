@@ -56,6 +56,10 @@ bool observe_has_one_client_listener(const struct usher *usher);
 void observe_log(struct usher *usher);
 /* Fills facts.has_v2_keys, if the local etcd version would fail on v2 keys. */
 void observe_v2_keys(struct usher *usher);
+/* Fills facts.proxied: from our etcd's variables and the members' peer URLs, or else from their agents and ours. */
+void observe_proxy(struct usher *usher);
+/* Reads the proxy variables of the local etcd. Returns false if the launcher has not reported them yet. */
+bool observe_proxy_variables(const struct settings *settings, struct proxy_variables *out);
 /* Fills facts.snapshot and facts.trial, if a restore request names this pod as its bootstrap member. */
 void observe_restore_request(struct usher *usher);
 /* Probes the reachability of each peer URL, into facts.reachability. */

@@ -34,12 +34,13 @@ struct report {
 
     bool may_have_inherited_alarms; /* inherited_alarms_task.c: our member bootstrapped, and must not be ready yet */
     const struct member_disks *other_disks; /* disk_task.c: as their agents report them; NULL = none */
+    const struct member_nodes *other_nodes; /* nodes_task.c: likewise */
     enum reason leave;                      /* leave.c: reason of the last leave decision */
 
     bool has_work_before_exit; /* shipping_task.c: changes on the volume may not be uploaded yet */
 
     /* -- warnings, borrowed from the tasks: each is empty or NULL unless its condition holds -- */
-    const struct message *other_cluster_warning, *disk_warning, *auth_warning, *users_warning;
+    const struct message *other_cluster_warning, *disk_warning, *auth_warning, *users_warning, *proxy_warning;
     const struct message *no_space_alarm, *corrupt_alarm;
     const struct message *database_is_full;         /* why NOSPACE stays active; only on the leader, with --shrink-at */
     const struct message *quota_is_near;            /* for the local member */
