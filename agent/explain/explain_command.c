@@ -1,10 +1,11 @@
 /* `etcd-usher explain FILE` prints the join decision and its reason for saved facts, without side effects. `explain
- * REASON` describes one reason, event or preflight check, and `explain --reasons` prints the table of all. */
+ * REASON` describes one reason, event, alert or preflight check, and `explain --reasons` prints the table of all. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "alerts.h"
 #include "usher/cli/command.h"
 #include "usher/explain/entry_points.h"
 #include "usher/member/join/facts_json.h"
@@ -140,7 +141,7 @@ static void print_check(const struct finding *check)
 /* A name may belong to a reason and to checks. */
 static bool explain_name(const char *word)
 {
-    bool is_known = explain_reason(word) || explain_event(word);
+    bool is_known = explain_reason(word) || explain_event(word) || explain_alert(word);
     struct finding check;
 
     for (size_t i = 0; preflight_check_at(i, &check); i++)

@@ -25,3 +25,12 @@ def test_every_printed_name_is_explained(tmp_path):
     unknown = [name for name in [*reasons, *events, *plugin_findings]
                if subprocess.run([USHER, "explain", name], cwd=tmp_path, capture_output=True).returncode != 0]
     assert not unknown
+
+
+def test_each_alert_is_explained_with_the_command_that_begins_its_runbook(tmp_path):
+    alerts = re.findall(r"- alert: (\w+)", text_of("charts/etcd/templates/monitoring.yaml"))
+    commands = dict(re.findall(r"^### (Etcd\w+)\n\n```sh\n(.*)", text_of("docs/monitoring.md"), re.M))
+    assert len(alerts) > 20 and sorted(commands) == sorted(alerts)
+    for alert in alerts:
+        said = " ".join(subprocess.run([USHER, "explain", alert], cwd=tmp_path, capture_output=True, text=True, check=True).stdout.split())
+        assert f"`{commands[alert]}`" in said and f"docs/monitoring.md#{alert.lower()}" in said

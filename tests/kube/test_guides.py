@@ -134,11 +134,13 @@ def test_looking_and_alerts(follow):
     follow("docs/scaling.md", release.namespace)[0].run("When a member is removed")
     follow("docs/security.md", release.namespace)[0].run("RBAC")
     walk, _ = follow(MONITORING, release.namespace, POD="etcd-1")
+    walk.env["PATH"] = f"{guides.ROOT / 'plugin'}:{walk.env['PATH']}"
     walk.run("Cluster status / From etcd itself")
     walk.run("Metrics and dashboard")
 
-    release.lab.kubectl("apply", "-f", "-", input=json.dumps(prometheus_rules()))
-    release.lab.wait(lambda: "prometheusrules" in release.lab.kubectl("api-resources", "-o", "name"), "the kind PrometheusRule", 60)
+    for kind in ("PrometheusRule", "PodMonitor"):
+        release.lab.kubectl("apply", "-f", "-", input=json.dumps(prometheus_kind(kind)))
+        release.lab.wait(lambda kind=kind: f"{kind.lower()}s" in release.lab.kubectl("api-resources", "-o", "name"), f"the kind {kind}", 60)
     before, uids = release.ids(), release.uids()
     walk.run("Alerts")
     release.lab.wait(lambda: not set(uids.values()) & set(release.uids().values()), "all pods were rolled", 180)
@@ -149,11 +151,16 @@ def test_looking_and_alerts(follow):
     documented = re.findall(r"^### (Etcd\w+)$", walk.guide.text, re.M)
     documented.remove("EtcdContinuousBackupBehind")  # the chart has it only with snapshots.changes
     assert alerts == documented
+    assert "3 voters, 3 healthy" in walk.run("EtcdUnavailable")
+    assert "podmonitor" in walk.run("EtcdUsherMetricsAbsent")
+    assert "Restart Count" in walk.run("EtcdUsherDown")
+    assert '"reason"' in walk.run("EtcdUsherRefused")
+    assert "etcd-1 is ready" in walk.run("EtcdUsherWaiting")
 
     follow("docs/maintenance.md", release.namespace)[0].run("Database space exceeded (NOSPACE alarm)")
     old = remove_member(release, "etcd-1")
     wait_for_reason(release, "etcd-1", "pod-was-removed")
-    walk.run("EtcdUsherRemoved")
+    walk.run("EtcdUsherRemoved / To rejoin")
     release.check(3)
     assert f"{release.member_id('etcd-1'):x}" != old and archives(release, "etcd-1")
 
@@ -173,11 +180,11 @@ def test_scale_restart_and_defragment(follow, default_release):
     follow("docs/maintenance.md", release.namespace)[0].run("Compact and defragment")
 
 
-def prometheus_rules():
+def prometheus_kind(kind):
     """The kind alone, as the Prometheus operator brings it."""
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "prometheusrules.monitoring.coreos.com"},
-            "spec": {"group": "monitoring.coreos.com", "scope": "Namespaced", "names": {"kind": "PrometheusRule", "plural": "prometheusrules"},
+    return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": f"{kind.lower()}s.monitoring.coreos.com"},
+            "spec": {"group": "monitoring.coreos.com", "scope": "Namespaced", "names": {"kind": kind, "plural": f"{kind.lower()}s"},
                      "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}}
 
 

@@ -64,6 +64,35 @@ spec:
   groups:
     - name: {{ include "etcd.fullname" . }}
       rules:
+        # Under OrderedReady, a pod can be ready without a quorum.
+        - alert: EtcdUnavailable
+          expr: max(etcd_usher_ready{ {{- $of -}} } * ignoring (check) etcd_usher_ready_check{check="quorum-read",{{ $of }}}) == 0
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            summary: 'No member of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} serves clients. `kubectl usher status` shows the cause and the next step.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUnavailable") }}
+        - alert: EtcdUsherMetricsAbsent
+          expr: absent(etcd_usher_live{ {{- $of -}} })
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            summary: 'Prometheus has no metrics of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }}. Its pods are gone, its agents are down, or no monitor scrapes them. No other alert can fire.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUsherMetricsAbsent") }}
+        - alert: EtcdUsherDown
+          expr: up{endpoint="usher",{{ $of }}} == 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: 'Prometheus cannot scrape the agent in {{ "{{ $labels.pod }}" }}. Its etcd may still run, but a pod without its agent is not ready.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUsherDown") }}
+        - alert: EtcdVoterDown
+          expr: max(etcd_usher_voters{ {{- $of -}} }) - max(etcd_usher_healthy_voters{ {{- $of -}} }) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: 'A voter of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} has not been healthy for 15 minutes. `kubectl usher status` names it.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdVoterDown") }}
         - alert: EtcdUsherRefused
           expr: etcd_usher_plan_state{state="refused",{{ $of }}} == 1
           for: 1m
@@ -114,6 +143,13 @@ spec:
           annotations:
             summary: 'One site holds a majority of the voters of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }}, so losing that site would lose the quorum. `etcd-usher status` names the site.'
             runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdSideHasQuorum") }}
+        - alert: EtcdNodeHasQuorum
+          expr: max by (node_name) (etcd_usher_node_has_quorum{ {{- $of -}} }) == 1
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: 'Losing the node {{ "{{ $labels.node_name }}" }} would lose the quorum of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }}.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdNodeHasQuorum") }}
         - alert: EtcdSnapshotOld
           expr: time() - max(etcd_usher_snapshot_timestamp_seconds{ {{- $of -}} }) > 2 * max(etcd_usher_snapshot_schedule_seconds{ {{- $of -}} })
           for: 15m
