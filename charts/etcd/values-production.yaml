@@ -11,6 +11,8 @@ auth:
   jwt: {enabled: auto}   # `helm install` uses JWTs, and an upgrade keeps the current tokens. Under Argo CD, set true for JWTs
 etcdctlEnv: true
 
+separateNodes: auto   # `helm install` needs a node for each member. With fewer, set preferred. Under Argo CD, set required
+
 autoCompaction: {mode: periodic, retention: 1h}
 usher:
   installBy: hook

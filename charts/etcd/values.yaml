@@ -60,8 +60,9 @@ usher:
   # Empty: record, or never with `join.endpoints`
   bootstrap: ""
   # What copies the launcher. container: the init container usher-install. hook: a postStart hook of the native sidecar, so that a pod starts
-  # about 2 s sooner; plain mode ignores it
-  installBy: container
+  # about 2 s sooner; plain mode ignores it. Empty: `helm install` uses the hook, `helm upgrade` keeps the current way, and Argo CD and
+  # `helm template` use the container
+  installBy: ""
   # When a member leaves the cluster. proven: when the Kubernetes API shows that its pod will not return, as in a scale-down. always:
   # whenever its pod is deleted. asked: only on `etcd-usher leave`. never: not even then
   leave: proven
@@ -254,7 +255,11 @@ priorityClassName: ""
 nodeSelector: {}
 # Tolerations of the pods
 tolerations: []
-# Affinity of the pods. The chart adds a preference for separate nodes, unless you set `podAntiAffinity` or `topologySpreadConstraints`
+# required: no two pods share a node, and a pod without a free node stays Pending. preferred: they may. auto: `helm install` requires it,
+# `helm upgrade` keeps the current rule, and Argo CD and `helm template` prefer it. Your own `podAntiAffinity` or `topologySpreadConstraints`
+# replace all but `required`
+separateNodes: preferred
+# Affinity of the pods
 affinity: {}
 # Replaces the default constraints, which spread the pods over nodes and zones where possible
 topologySpreadConstraints: []
@@ -285,13 +290,14 @@ containerSecurityContext:
   capabilities: {drop: [ALL]}
   seccompProfile: {type: RuntimeDefault}
 livenessProbe:
-  # Probe etcd through the agent's /etcd/livez. The probe needs no quorum, and passes while the launcher delays etcd's start
+  # The agent restarts an etcd that has been hung for 60 s plus `periodSeconds` times `failureThreshold`. Quorum loss restarts nothing.
+  # etcd's container gets a probe only beside an older agent
   enabled: true
-  # Seconds between probes
+  # See `enabled`
   periodSeconds: 10
-  # Timeout of a probe, in seconds
+  # Timeout of that probe, in seconds
   timeoutSeconds: 5
-  # Consecutive failures before etcd is restarted. Keep it high enough that a restart of the agent does not restart etcd
+  # See `enabled`
   failureThreshold: 12
 # Extra volumes for the pods
 extraVolumes: []

@@ -47,25 +47,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       initContainers:
-        # Copies the launcher to a volume that is shared with the etcd container.
-        - name: usher-install
-          image: ghcr.io/etcd-usher/etcd-usher:0.2.0
-          imagePullPolicy: IfNotPresent
-          command: [etcd-usher]
-          args: [install, /run/etcd-usher]
-          terminationMessagePolicy: FallbackToLogsOnError
-          securityContext: &restricted
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            runAsNonRoot: true
-            capabilities: {drop: [ALL]}
-            seccompProfile: {type: RuntimeDefault}
-          resources: &small
-            requests: {cpu: 10m, memory: 16Mi}
-            limits: {memory: 64Mi}
-          volumeMounts:
-            - {name: usher, mountPath: /run/etcd-usher}
-        # The agent decides how etcd starts, then monitors it. The startup probe delays etcd until the start plan is written.
+        # The agent decides how etcd starts, then monitors it.
         - name: usher
           restartPolicy: Always
           image: ghcr.io/etcd-usher/etcd-usher:0.2.0
@@ -73,8 +55,15 @@ spec:
           command: [etcd-usher]
           args: [sidecar, --with-init]
           terminationMessagePolicy: FallbackToLogsOnError
-          securityContext: *restricted
-          resources: *small
+          securityContext: &restricted
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            runAsNonRoot: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+          resources:
+            requests: {cpu: 10m, memory: 16Mi}
+            limits: {memory: 64Mi}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -94,13 +83,14 @@ spec:
             - {name: USHER_SET_RECORD, value: "configmap:etcd-usher"}
             - {name: USHER_LEAVE, value: proven}
             - {name: USHER_LEAVE_TIMEOUT, value: 280s}
+            - {name: USHER_RESTART_HUNG_AFTER, value: 180s}     # in place of a liveness probe for etcd
           ports:
             - {name: usher, containerPort: 2383, protocol: TCP}
-          startupProbe:
-            httpGet: {path: /startupz, port: 2383}
-            periodSeconds: 1
-            timeoutSeconds: 2
-            failureThreshold: 2592000     # in effect, no time limit on waiting for the cluster
+          # Copies the launcher to a volume that is shared with the etcd container, which starts afterwards.
+          lifecycle:
+            postStart:
+              exec:
+                command: [etcd-usher, install, --wait, /run/etcd-usher]
           livenessProbe:
             httpGet: {path: /livez, port: 2383}
             periodSeconds: 10
@@ -108,9 +98,9 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: {path: /readyz, port: 2383}
-            periodSeconds: 2
+            periodSeconds: 1
             timeoutSeconds: 2
-            failureThreshold: 3
+            failureThreshold: 5
           volumeMounts:
             - {name: usher, mountPath: /run/etcd-usher}
             - {name: data, mountPath: /var/lib/etcd}
@@ -147,13 +137,6 @@ spec:
             preStop:
               exec:
                 command: [/run/etcd-usher/etcd-usher-exec, leave]
-          # Needs no quorum, and passes while the launcher delays etcd's start.
-          livenessProbe:
-            httpGet: {path: /etcd/livez, port: 2383}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 12
-            terminationGracePeriodSeconds: 30     # a hung etcd does not need the full grace period
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: *restricted
           volumeMounts:

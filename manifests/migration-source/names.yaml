@@ -1,8 +1,8 @@
 # A JSON patch that tests each index. A strategic merge would move these variables above POD_NAME, and Kubernetes would not expand it.
-- {op: test, path: /spec/template/spec/initContainers/1/env/5/name, value: USHER_PEER_URL}
-- {op: replace, path: /spec/template/spec/initContainers/1/env/5/value, value: "http://$(POD_NAME).west.example.com:2380"}
-- {op: test, path: /spec/template/spec/initContainers/1/env/6/name, value: USHER_CLIENT_URL}
-- {op: replace, path: /spec/template/spec/initContainers/1/env/6/value, value: "http://$(POD_NAME).west.example.com:2379"}
+- {op: test, path: /spec/template/spec/initContainers/0/env/5/name, value: USHER_PEER_URL}
+- {op: replace, path: /spec/template/spec/initContainers/0/env/5/value, value: "http://$(POD_NAME).west.example.com:2380"}
+- {op: test, path: /spec/template/spec/initContainers/0/env/6/name, value: USHER_CLIENT_URL}
+- {op: replace, path: /spec/template/spec/initContainers/0/env/6/value, value: "http://$(POD_NAME).west.example.com:2379"}
 - {op: test, path: /spec/template/spec/containers/0/env/4/name, value: PEER_URL}
 - {op: replace, path: /spec/template/spec/containers/0/env/4/value, value: "http://$(POD_NAME).west.example.com:2380"}
 - {op: test, path: /spec/template/spec/containers/0/env/5/name, value: CLIENT_URL}

@@ -1,18 +1,18 @@
 # A JSON patch that tests each index. A strategic merge would move these variables above POD_NAME, and Kubernetes would not expand it.
-- {op: test, path: /spec/template/spec/initContainers/1/env/5/name, value: USHER_PEER_URL}
-- {op: replace, path: /spec/template/spec/initContainers/1/env/5/value, value: "http://$(POD_NAME).east.example.com:2380"}
-- {op: test, path: /spec/template/spec/initContainers/1/env/6/name, value: USHER_CLIENT_URL}
-- {op: replace, path: /spec/template/spec/initContainers/1/env/6/value, value: "http://$(POD_NAME).east.example.com:2379"}
+- {op: test, path: /spec/template/spec/initContainers/0/env/5/name, value: USHER_PEER_URL}
+- {op: replace, path: /spec/template/spec/initContainers/0/env/5/value, value: "http://$(POD_NAME).east.example.com:2380"}
+- {op: test, path: /spec/template/spec/initContainers/0/env/6/name, value: USHER_CLIENT_URL}
+- {op: replace, path: /spec/template/spec/initContainers/0/env/6/value, value: "http://$(POD_NAME).east.example.com:2379"}
 - {op: test, path: /spec/template/spec/containers/0/env/4/name, value: PEER_URL}
 - {op: replace, path: /spec/template/spec/containers/0/env/4/value, value: "http://$(POD_NAME).east.example.com:2380"}
 - {op: test, path: /spec/template/spec/containers/0/env/5/name, value: CLIENT_URL}
 - {op: replace, path: /spec/template/spec/containers/0/env/5/value, value: "http://$(POD_NAME).east.example.com:2379"}
 # The target never bootstraps; it joins the source. Its own pods are listed too, for after the migration.
-- {op: test, path: /spec/template/spec/initContainers/1/env/13/name, value: USHER_BOOTSTRAP}
-- {op: replace, path: /spec/template/spec/initContainers/1/env/13/value, value: "never"}
-- {op: test, path: /spec/template/spec/initContainers/1/env/7/name, value: USHER_ENDPOINTS}
+- {op: test, path: /spec/template/spec/initContainers/0/env/13/name, value: USHER_BOOTSTRAP}
+- {op: replace, path: /spec/template/spec/initContainers/0/env/13/value, value: "never"}
+- {op: test, path: /spec/template/spec/initContainers/0/env/7/name, value: USHER_ENDPOINTS}
 - op: replace
-  path: /spec/template/spec/initContainers/1/env/7/value
+  path: /spec/template/spec/initContainers/0/env/7/value
   value: "dns:etcd-headless.$(POD_NAMESPACE).svc.cluster.local:2379,\
     http://etcd-0.west.example.com:2379,http://etcd-1.west.example.com:2379,http://etcd-2.west.example.com:2379"
 # If DNS does not resolve the other site's names, list them here with the addresses of its Services.

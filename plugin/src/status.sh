@@ -64,13 +64,24 @@ watch_in_any() { # CANDIDATE...
     exit
 }
 
+# Prints advice if the scheduler has found no free node for a Pending pod.
+missing_nodes() { # LINES of status_pods
+    local pod
+    pod=$(grep -m 1 /Pending/ <<<"$1" | cut -d/ -f2)
+    [ -n "$pod" ] || return 0
+    case $(kubectl_target get pod "$pod" --request-timeout=10s -o 'jsonpath={.status.conditions[?(@.type=="PodScheduled")].message}' 2>/dev/null) in
+        *anti-affinity*) printf %s ". $pod is Pending, and may not share a node with another member. Add or uncordon a node. To let members share one,
+upgrade the chart with separateNodes=preferred, and delete the Pending pods" ;;
+    esac
+}
+
 # Adds the context `to` to `summary` and `summary_json`, and its running pods to `candidates`, the ready ones first.
 summarize_context() { # FILE of status_pods, named by the context's number
     local pods text error='' ready=null total=null
     if [ -e "$1" ]; then
         pods=$(grep ' usher ' "$1" | grep "^${status_set:-[^/]*}/")
         ready=$(grep -c '/Running/True/' <<<"$pods") total=$(grep -c . <<<"$pods")
-        text="$ready of $total pods ready"
+        text="$ready of $total pods ready$(missing_nodes "$pods")"
         [ -n "$pods" ] || text="no pod runs etcd-usher${status_set:+ in the StatefulSet $status_set}${to_space:+ in the namespace $to_space}"
         candidates="$candidates $(grep /Running/ <<<"$pods" | sort -t/ -k4,4r | cut -d/ -f2 | sed "s|^|${1##*/}/|")"
     else

@@ -155,10 +155,8 @@ def test_the_launcher_comes_first(dropin, pod_set):
 
 def test_nothing_that_asks_for_a_quorum_can_kill_etcd(pod_set):
     containers = charts.containers_of(pod_set["spec"]["template"]["spec"])
-    for kind in ("livenessProbe", "startupProbe"):
-        if kind in containers["etcd"]:
-            assert containers["etcd"][kind]["httpGet"] == {"path": "/etcd/livez", "port": 2383}
-    assert "livenessProbe" in containers["etcd"]
+    assert not {"livenessProbe", "startupProbe"} & containers["etcd"].keys()
+    assert charts.env_of(containers["usher"])["USHER_RESTART_HUNG_AFTER"] == "180s"
     assert containers["etcd"].get("readinessProbe", {"httpGet": {"path": "/readyz", "port": 2383}})["httpGet"] == {"path": "/readyz", "port": 2383}
     assert containers["usher"]["readinessProbe"]["httpGet"]["path"] == "/readyz"
 

@@ -131,11 +131,12 @@ def test_the_pod(injected):
     source.etcd["volumeMounts"].append({"name": "disk", "mountPath": "/data/etcd/member/wal", "subPath": "wal"})
     pod = charts.pod_of(injected(source))
     found = charts.containers_of(pod)
-    assert list(found) == ["chown", "usher-install", "usher", "exporter", "store"] and pod["terminationGracePeriodSeconds"] == 900
+    assert list(found) == ["chown", "usher", "exporter", "store"] and pod["terminationGracePeriodSeconds"] == 900
     assert found["store"]["command"] == ["/run/etcd-usher/etcd-usher-exec", "--", "etcd"] and "readinessProbe" not in found["store"]
     assert found["store"]["lifecycle"]["preStop"]["exec"]["command"][-1] == "leave" and found["usher"]["image"] == IMAGE
     assert location_of(found["usher"], "/data/etcd/member/wal") == location_of(found["store"], "/data/etcd/member/wal")
-    assert [mount["subPath"] for mount in found["usher-install"]["volumeMounts"] if mount["name"] == "disk"] == ["etcd"]
+    assert [mount["subPath"] for mount in found["usher"]["volumeMounts"] if mount["mountPath"] == "/run/etcd-data"] == ["etcd"]
+    assert "--wait" in found["usher"]["lifecycle"]["postStart"]["exec"]["command"] and "livenessProbe" not in found["store"]
     assert "defaultMode" not in next(volume for volume in pod["volumes"] if volume["name"] == "usher-token")["projected"]
     assert not [breach for breach in charts.breaches_of_restricted(pod) if breach.startswith("usher")]
 

@@ -73,8 +73,6 @@ spec:
             {{- include "etcd-usher.launcherEnv" . | nindent 12 }}
           lifecycle:
             {{- include "etcd-usher.lifecycle" . | nindent 12 }}
-          livenessProbe:
-            {{- include "etcd-usher.etcdLivenessProbe" . | nindent 12 }}
           volumeMounts:
             {{- include "etcd-usher.launcherVolumeMounts" . | nindent 12 }}
         {{- include "etcd-usher.containers" . | nindent 8 }}

@@ -41,7 +41,7 @@ def compared(item):
 @pytest.mark.parametrize("overlay, platform", [("single", "kubernetes"), ("openshift", "openshift")])
 def test_one_cluster_is_what_the_chart_renders(overlay, platform):
     ours = {(item["kind"], item["metadata"]["name"]): compared(item) for item in charts.kustomized(os.path.join(charts.MANIFESTS, overlay))}
-    words = ("--namespace", "etcd", "--set", f"platform={platform}")
+    words = ("--namespace", "etcd", "--set", f"platform={platform},usher.installBy=hook")
     theirs = {(item["kind"], item["metadata"]["name"]): compared(item) for item in charts.objects(*words) if item["kind"] != "Pod"}
     assert ours.keys() == theirs.keys()
     for key, item in ours.items():
@@ -52,7 +52,7 @@ def test_one_cluster_is_what_the_chart_renders(overlay, platform):
 def test_the_sides_of_a_move(side, other):
     """They are the chart's with the same settings, and each knows the other's names."""
     own, far = {"source": ("west", "east"), "target": ("east", "west")}[side]
-    words = ["--namespace", "etcd", "--set", f"advertise.peerUrl=http://$(POD_NAME).{own}.example.com:2380",
+    words = ["--namespace", "etcd", "--set", "usher.installBy=hook", "--set", f"advertise.peerUrl=http://$(POD_NAME).{own}.example.com:2380",
              "--set", f"advertise.clientUrl=http://$(POD_NAME).{own}.example.com:2379"]
     if side == "target":
         words += ["--set", "join.endpoints={" + ",".join(f"http://etcd-{i}.{far}.example.com:2379" for i in range(3)) + "}"]
@@ -102,7 +102,7 @@ def test_a_patch_that_fits_no_more_is_refused(kubectl, tmp_path):
     """The places in the patches are checked by kustomize itself: a variable that moved is an error, no other is written over."""
     base = charts.kustomized(os.path.join(charts.MANIFESTS, "base"))
     pod_set = charts.only(base, "StatefulSet")
-    pod_set["spec"]["template"]["spec"]["initContainers"][1]["env"].insert(5, {"name": "NEW", "value": "1"})
+    pod_set["spec"]["template"]["spec"]["initContainers"][0]["env"].insert(5, {"name": "NEW", "value": "1"})
     (tmp_path / "set.yaml").write_text(charts.yaml.safe_dump(pod_set))
     with open(os.path.join(charts.MANIFESTS, "migration-source", "names.yaml"), encoding="utf-8") as source:
         (tmp_path / "names.yaml").write_text(source.read())

@@ -220,10 +220,9 @@ def test_probes_go_to_paths_that_the_sidecar_answers(found):
               for kind in ("livenessProbe", "readinessProbe", "startupProbe") if kind in container}
     assert {probe["path"] for probe in probes.values()} <= answered
     assert {probe["port"] for probe in probes.values()} == {port}
-    assert probes["etcd", "livenessProbe"]["path"] == "/etcd/livez"
     assert probes["usher", "livenessProbe"]["path"] == "/livez"
     assert probes["usher", "readinessProbe"]["path"] == "/readyz"
-    assert ("etcd", "readinessProbe") not in probes
+    assert {name for name, _ in probes} == {"usher"}
 
 
 def test_mounts_have_their_volumes(found):

@@ -92,6 +92,11 @@ class Guide:
         return found[0]
 
 
+def allow_shared_nodes(values):
+    """The labs of the guides have one node. test_nodes.py installs the production values unchanged."""
+    values.write_text(values.read_text(encoding="utf-8").replace("separateNodes: auto", "separateNodes: preferred"), encoding="utf-8")
+
+
 class Walk:
     """One person who follows a guide: a folder with a copy of the tree's charts, a kubeconfig, words for the guide's own words."""
 
@@ -102,6 +107,7 @@ class Walk:
         self.said = ""  # all that the last block printed
         for part in ("charts", "manifests"):
             shutil.copytree(ROOT / part, self.folder / part, dirs_exist_ok=True)
+        allow_shared_nodes(self.folder / "charts/etcd/values-production.yaml")
         self.guide.words = self.guide.words or list(words)  # a README has no list of its words
         unknown = set(words) - set(self.guide.words)
         assert not unknown, f"{guide} has no table row for {unknown}"

@@ -190,10 +190,11 @@ class Release:
     def restarts(self, pod, name):
         return self.container(pod, name)["restartCount"]
 
-    def signal(self, pod, name, signal):
-        """To the container's first process, by its node: there is no shell in it that could."""
+    def signal(self, pod, name, signal, to_all=False):
+        """To the container's first process, or to all of them, by its node: there is no shell in it that could."""
         node = self.lab.nodes[self.node_of(pod)]
-        node.run("ctr", "-n", "k8s.io", "tasks", "kill", "-s", signal, self.container(pod, name)["containerID"].removeprefix("containerd://"))
+        node.run("ctr", "-n", "k8s.io", "tasks", "kill", *(["--all"] if to_all else []), "-s", signal,
+                 self.container(pod, name)["containerID"].removeprefix("containerd://"))
 
     def lead(self, pod, others=()):
         """Hands the leadership to it, from whomever of this set (and of `others`) has it."""

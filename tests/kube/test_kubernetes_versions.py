@@ -96,8 +96,8 @@ def test_the_workarounds_for_a_kubelet_that_does_not_restart_etcd(release):
     """docs/limitations.md: the defect needs a native sidecar with a startup probe, and a pod that is older than the kubelet."""
     lab = release.lab
     lab.kubectl("create", "namespace", "probed")
-    probed = Release(lab, "probed", plain=True).install(1)
-    release.install(1, usher__installBy="hook")
+    probed = Release(lab, "probed", plain=True).install(1, usher__installBy="container")
+    release.install(1)
     time.sleep(11)  # the kubelet treats a container as new if it started less than 10 s before the kubelet did
     lab.restart_kubelet(1)
 

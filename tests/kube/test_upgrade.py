@@ -30,7 +30,7 @@ def test_two_join_during_an_upgrade(release):
 
 def test_from_the_install_container_to_the_hook(lab, namespace):
     """Afterwards the hook also runs beside a running etcd, when the sidecar alone restarts."""
-    release = Release(lab, namespace).install(3)
+    release = Release(lab, namespace).install(3, usher__installBy="container")
     writer, before = release.write(), release.ids()
     release.helm("upgrade", 3, usher__installBy="hook")
     release.wait_rolled()

@@ -21,11 +21,6 @@ terminationGracePeriodSeconds: 300
 livenessProbe: {enabled: false}
 readinessProbe: {enabled: false}
 startupProbe: {enabled: false}
-customLivenessProbe:
-  httpGet: {path: /etcd/livez, port: 2383}
-  periodSeconds: 10
-  timeoutSeconds: 5
-  failureThreshold: 12
 
 extraEnvVars:
   - {name: USHER_PLAN_DIR, value: /usher}
@@ -85,6 +80,7 @@ initContainers:
       - {name: USHER_ETCD_VERSION, value: '{{ .Values.image.tag }}'}
       - {name: USHER_BOOTSTRAP, value: record}
       - {name: USHER_SET_RECORD, value: 'configmap:{{ include "common.names.fullname" . }}-usher'}
+      - {name: USHER_RESTART_HUNG_AFTER, value: 180s}
       - {name: USHER_LEAVE, value: proven}
       - {name: USHER_LEAVE_TIMEOUT, value: 280s}
       # With TLS for clients (auth.client.secureTransport), and the mount etcd-client-certs below:

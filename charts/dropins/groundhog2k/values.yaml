@@ -10,13 +10,8 @@ serviceAccount:
   annotations: {helm.sh/resource-policy: keep}
   automountServiceAccountToken: true
 
-customStartupProbe:
-  httpGet: {path: /etcd/livez, port: 2383}
-customLivenessProbe:
-  httpGet: {path: /etcd/livez, port: 2383}
-  periodSeconds: 10
-  timeoutSeconds: 5
-  failureThreshold: 12
+startupProbe: {enabled: false}
+livenessProbe: {enabled: false}
 customReadinessProbe:
   httpGet: {path: /readyz, port: 2383}
   periodSeconds: 2
@@ -58,6 +53,7 @@ extraInitContainers:
       - {name: USHER_PLAN_DIR, value: /tmp}
       - {name: USHER_BOOTSTRAP, value: record}
       - {name: USHER_SET_RECORD, value: "configmap:SET_NAME-usher"}
+      - {name: USHER_RESTART_HUNG_AFTER, value: 180s}
       - {name: USHER_LEAVE, value: proven}
       - {name: USHER_LEAVE_TIMEOUT, value: 20s}
     ports:

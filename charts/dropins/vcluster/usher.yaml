@@ -45,6 +45,7 @@ spec:
             - {name: USHER_PLAN_DIR, value: "/run/etcd-usher"}
             - {name: USHER_BOOTSTRAP, value: "record"}
             - {name: USHER_SET_RECORD, value: "configmap:SET_NAME-usher"}
+            - {name: USHER_RESTART_HUNG_AFTER, value: 180s}
             - {name: USHER_LEAVE, value: "proven"}
             - {name: USHER_LEAVE_TIMEOUT, value: "280s"}
           ports:
@@ -66,12 +67,7 @@ spec:
             preStop: {exec: {command: [/run/etcd-usher/etcd-usher-exec, leave]}}
           startupProbe: null
           readinessProbe: null
-          livenessProbe:
-            $patch: replace
-            httpGet: {path: /etcd/livez, port: 2383}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 12
+          livenessProbe: null
           volumeMounts:
             - {name: usher, mountPath: /run/etcd-usher}
       volumes:

@@ -362,6 +362,7 @@ remoteEndpoints: {{ include "etcd.joinEndpoints" . }}
 {{- end }}
 localEndpoint: {{ include "etcd.clientScheme" . }}://127.0.0.1:{{ int .Values.ports.client }}
 port: {{ int .Values.ports.usher }}
+{{ include "etcd.runningSettings" . }}
 walDir: {{ include "etcd.walDir" . | quote }}
 {{- /* A digest does not identify a version, and the tag next to it may belong to another image. */}}
 etcdVersion: {{ ternary .Values.image.tag "" (empty .Values.image.digest) | quote }}

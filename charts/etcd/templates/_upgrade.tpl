@@ -3,7 +3,7 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- define "etcd.checkUpgrade" -}}
 {{- with $live := and (ne (toString .Values.checkUpgrade) "false") (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .)) }}
 {{- $problems := list }}
-{{- range list "etcd.tlsProblems" "etcd.caProblems" "etcd.trustProblems" "etcd.versionProblems" "etcd.volumeProblems" }}
+{{- range list "etcd.tlsProblems" "etcd.caProblems" "etcd.trustProblems" "etcd.versionProblems" "etcd.volumeProblems" "etcd.agentProblems" }}
 {{- $problems = concat $problems (include . (list $ $live) | splitList "\n" | compact) }}
 {{- end }}
 {{- with $problems }}
@@ -132,6 +132,34 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- with $behind }}
 {{ printf "etcd %s cannot run beside %s. Upgrade one minor version at a time, from its newest patch release, and wait for each rollout (docs/upgrades.md, \"Upgrade etcd\")" $wanted (join ", " .) }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* An older agent exits on a flag that it lacks, and ignores such a variable. `helm upgrade --reuse-values` keeps the old image. */}}
+{{- define "etcd.agentProblems" -}}
+{{- $root := first . }}
+{{- $s := include "etcd-usher.settings" $root | fromYaml }}
+{{- $level := include "etcd.agentLevel" $root | atoi }}
+{{- $running := toJson (last .).spec.template.spec }}
+{{- $unknown := list }}
+{{- /* Each row: the agent's level, the value, whether it is set, and what a pod has that already uses it. */}}
+{{- range list
+    (list 2 "snapshots.changes" (not (has $s.snapshotChanges (list "" "off"))) "USHER_SNAPSHOT_CHANGES")
+    (list 2 "snapshots.compress" $s.snapshotCompress "USHER_SNAPSHOT_COMPRESS")
+    (list 2 "snapshots.recipients" $s.snapshotRecipients "USHER_SNAPSHOT_RECIPIENTS")
+    (list 2 "restore.resetRootPassword" $s.resetRootPassword "USHER_RESET_ROOT_PASSWORD")
+    (list 2 "restore.decryptionKeySecret" $s.decryptionKeySecret "USHER_DECRYPTION_KEY")
+    (list 2 "usher.leaderDisk" (eq $s.leaderDisk "fast") "USHER_LEADER_DISK")
+    (list 2 "usher.installBy=hook" (include "etcd-usher.installsByHook" $root) "postStart")
+    (list 2 "auth.users" (include "etcd.managesUsers" $root) "USHER_USERS_FILE")
+    (list 2 "auth.jwt" (include "etcd.generatesJwtKey" $root) "jwt-key")
+    (list 2 "tls.publishCa" $root.Values.tls.publishCa "USHER_USERS_FILE")
+    (list 3 "snapshots.at" (not (has $s.snapshotAt (list "" "off"))) "USHER_SNAPSHOT_AT")
+    (list 3 "snapshots.keepFor" (not (has $s.snapshotKeepFor (list "" "off"))) "USHER_SNAPSHOT_KEEP_FOR") }}
+{{- if and (lt $level (first .)) (index . 2) (not (contains (last .) $running)) }}{{ $unknown = append $unknown (index . 1) }}{{ end }}
+{{- end }}
+{{- with $unknown }}
+{{ printf "the agent's image %s was installed with an older chart, and lacks %s. Set usher.image.tag to the agent of this chart in the same upgrade (docs/upgrades.md, \"Upgrade etcd-usher and the chart\")" (include "etcd-usher.image" $root) (join ", " .) }}
 {{- end }}
 {{- end }}
 

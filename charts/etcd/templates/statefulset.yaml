@@ -1,9 +1,10 @@
 {{- include "etcd.check" . }}
 {{- include "etcd.checkUpgrade" . }}
+{{- $annotations := dict "etcd-usher.io/replica-count" (toString (int .Values.replicaCount)) "etcd-usher.io/agent-level" (include "etcd.agentLevel" .) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "etcd.metadata" (list . "" (merge (dict "etcd-usher.io/replica-count" (toString (int .Values.replicaCount))) .Values.annotations)) | nindent 2 }}
+  {{- include "etcd.metadata" (list . "" (merge $annotations .Values.annotations)) | nindent 2 }}
 spec:
   replicas: {{ include "etcd.replicas" . }}
   serviceName: {{ include "etcd.headless" . }}
@@ -73,17 +74,8 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- $affinity := tpl (toYaml (.Values.affinity | default dict)) . | fromYaml }}
-      {{- with $affinity.Error }}
-      {{- fail (printf "affinity is not valid YAML once its templates are rendered: %s" .) }}
-      {{- end }}
-      {{- if not (or .Values.topologySpreadConstraints (hasKey $affinity "podAntiAffinity")) }}
-      {{- /* The scheduler applies neither of the default constraints below to a node without a zone label. */}}
-      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "etcd.selector" . | fromYaml)) }}
-      {{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term))) }}
-      {{- end }}
-      {{- with $affinity }}
-      affinity: {{- toYaml . | nindent 8 }}
+      {{- with include "etcd.affinity" . }}
+      affinity: {{- . | nindent 8 }}
       {{- end }}
       topologySpreadConstraints:
         {{- if .Values.topologySpreadConstraints }}
@@ -138,7 +130,7 @@ spec:
           {{- with include "etcd-usher.lifecycle" . }}
           lifecycle: {{- . | nindent 12 }}
           {{- end }}
-          {{- if .Values.livenessProbe.enabled }}
+          {{- if and .Values.livenessProbe.enabled (include "etcd.agentLacksWatchdog" .) }}
           livenessProbe:
             {{- $probe := include "etcd-usher.etcdLivenessProbe" . | fromYaml }}
             {{- toYaml (mergeOverwrite $probe (omit .Values.livenessProbe "enabled")) | nindent 12 }}

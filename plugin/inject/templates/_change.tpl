@@ -51,8 +51,8 @@
   {{/* A probe that needs a quorum would kill learners, and every member during an outage. */}}
   {{ include "inject.remove" (list $place "startupProbe") }}
   {{ include "inject.remove" (list $place "readinessProbe") }}
-  {{ include "inject.put" (list $place "livenessProbe" (include "etcd-usher.etcdLivenessProbe" .library | fromYaml)) }}
-  {{ include "inject.note" (list . "etcd starts through the launcher, and uses the agent's probes and preStop hook") }}
+  {{ include "inject.remove" (list $place "livenessProbe") }}
+  {{ include "inject.note" (list . "etcd starts through the launcher, gets the agent's preStop hook, and leaves its probes to the agent") }}
 {{ end }}
 
 {{/* The agent starts after the chart's init containers, which may prepare the volume. */}}
@@ -62,7 +62,7 @@
   {{ range $volumes }}
     {{ if and .projected (not ($.pod.securityContext).fsGroup) }}{{ $_ := unset .projected "defaultMode" }}{{ end }}
   {{ end }}
-  {{ include "inject.append" (list .podPlace "initContainers" (list .install .sidecar)) }}
+  {{ include "inject.append" (list .podPlace "initContainers" (list .sidecar)) }}
   {{ include "inject.append" (list .podPlace "volumes" $volumes) }}
   {{ $seconds := add (include "etcd-usher.settings" .library | fromYaml).leaveTimeoutSeconds 20 }}
   {{ if lt (int64 .pod.terminationGracePeriodSeconds) $seconds }}

@@ -5,7 +5,7 @@ The library evaluates its settings as templates. It therefore gets only referenc
 
 {{/* Sets `library` to the context for the library's templates. */}}
 {{ define "inject.libraryContext" }}
-  {{ $usher := dict "mode" "native" "statefulSet" .name "serviceAccount" "unset" "endpoints" (list "{{ .Agent.endpoints }}") "tls" dict }}
+  {{ $usher := dict "mode" "native" "installBy" "hook" "statefulSet" .name "serviceAccount" "unset" "endpoints" (list "{{ .Agent.endpoints }}") "tls" dict }}
   {{ range $key, $value := omit .agent "endpoints" "tls" "enableAuth" }}
     {{ $_ := set $usher $key (printf "{{ .Agent.%s }}" $key) }}
   {{ end }}
@@ -19,16 +19,12 @@ The library evaluates its settings as templates. It therefore gets only referenc
   {{ $_ = set . "library" (dict "Values" (dict "usher" $usher) "Agent" .agent "Release" $release "Capabilities" $root.Capabilities "Template" $root.Template) }}
 {{ end }}
 
-{{/* Sets `install` and `sidecar` to the two containers, and `agentEnv` to the sidecar's plain variables. */}}
+{{/* Sets `sidecar` to the agent's container, and `agentEnv` to its plain variables. */}}
 {{ define "inject.containers" }}
-  {{ $set := . }}
-  {{ $containers := include "etcd-usher.initContainers" .library | fromYamlArray }}
-  {{ range $container := $containers }}
-    {{ $_ := set . "image" $set.run.options.image }}
-    {{ range $key, $value := $set.identity }}{{ $_ := set $container.securityContext $key $value }}{{ end }}
-  {{ end }}
-  {{ $_ := set . "install" (first $containers) }}
-  {{ $_ = set . "sidecar" (last $containers) }}
+  {{ $sidecar := include "etcd-usher.nativeSidecar" .library | fromYamlArray | first }}
+  {{ $_ := set $sidecar "image" .run.options.image }}
+  {{ range $key, $value := .identity }}{{ $_ := set $sidecar.securityContext $key $value }}{{ end }}
+  {{ $_ = set . "sidecar" $sidecar }}
 
   {{ $mounts := list }}
   {{ range .sidecar.volumeMounts }}
@@ -63,8 +59,7 @@ The library evaluates its settings as templates. It therefore gets only referenc
     {{ with trimPrefix (clean $mount.mountPath) (clean $.agent.dataDir) | trimPrefix "/" }}
       {{ $path := list ($mount.subPath | default $mount.subPathExpr) . | compact | join "/" }}
       {{ $created := dict "name" $mount.name "mountPath" "/run/etcd-data" (ternary "subPathExpr" "subPath" (contains "$" $path)) $path }}
-      {{ include "inject.push" (list $.install "volumeMounts" $created) }}
-      {{ if $created.subPathExpr }}{{ $_ := set $.install "env" (include "etcd-usher.podEnv" $.library | fromYamlArray) }}{{ end }}
+      {{ include "inject.push" (list $.sidecar "volumeMounts" $created) }}
     {{ end }}
   {{ end }}
 {{ end }}

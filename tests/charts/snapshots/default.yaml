@@ -171,6 +171,7 @@ metadata:
     app.kubernetes.io/version: "v3.6.18"
     app.kubernetes.io/managed-by: Helm
   annotations:
+    etcd-usher.io/agent-level: "3"
     etcd-usher.io/replica-count: "3"
 spec:
   replicas: 3
@@ -306,6 +307,7 @@ spec:
             - {name: USHER_SET_RECORD, value: "configmap:etcd-usher"}
             - {name: USHER_LEAVE, value: "proven"}
             - {name: USHER_LEAVE_TIMEOUT, value: "280s"}
+            - {name: USHER_RESTART_HUNG_AFTER, value: "180s"}
           ports:
             - {name: usher, containerPort: 2383, protocol: TCP}
           livenessProbe:
@@ -315,9 +317,9 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: {path: /readyz, port: 2383}
-            periodSeconds: 2
+            periodSeconds: 1
             timeoutSeconds: 2
-            failureThreshold: 3
+            failureThreshold: 5
           volumeMounts:
             - name: usher
               mountPath: /run/etcd-usher
@@ -364,14 +366,6 @@ spec:
             preStop:
               exec:
                 command: ["/run/etcd-usher/etcd-usher-exec", leave]
-          livenessProbe:
-            failureThreshold: 12
-            httpGet:
-              path: /etcd/livez
-              port: 2383
-            periodSeconds: 10
-            terminationGracePeriodSeconds: 30
-            timeoutSeconds: 5
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -40,7 +40,7 @@ class Scenario(contextlib.ExitStack):
     def install(self, is_old):
         """Installs the old or the current release with its production values, and starts the client."""
         site = self.site
-        site.values = read_yaml(CHART / "values-production.yaml")
+        site.values = read_yaml(CHART / "values-production.yaml") | {"separateNodes": "preferred"}  # the lab has one node
         if is_old:
             site.apply("install", self.old_chart, read_yaml(self.old_chart / "values-production.yaml"))
         else:

@@ -76,6 +76,7 @@ defaults apply. */}}
     (list "GHOST_AFTER" $s.ghostAfter)
     (list "JANITOR_AFTER" $s.janitorAfter)
     (list "MIN_VOTERS" (ternary "" (toString $s.minVoters) (kindIs "invalid" $s.minVoters)))
+    (list "RESTART_HUNG_AFTER" (ternary "" $s.restartHungAfter (eq $s.restartHungAfter "off")))
     (list "SHRINK_AT" ($s.defragAt | default $s.shrinkAt))
     (list "SNAPSHOT_EVERY" $s.snapshotEvery)
     (list "SNAPSHOT_TO" $s.snapshotTo)

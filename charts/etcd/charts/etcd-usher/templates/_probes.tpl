@@ -6,10 +6,11 @@ failureThreshold: 6
 {{- end }}
 
 {{- define "etcd-usher.readinessProbe" -}}
-httpGet: {path: /readyz, port: {{ int (include "etcd-usher.settings" . | fromYaml).port }}}
-periodSeconds: 2
+{{- $s := include "etcd-usher.settings" . | fromYaml -}}
+httpGet: {path: /readyz, port: {{ int $s.port }}}
+periodSeconds: {{ int $s.readinessProbe.periodSeconds }}
 timeoutSeconds: 2
-failureThreshold: 3
+failureThreshold: {{ int $s.readinessProbe.failureThreshold }}
 {{- end }}
 
 {{- /* The wait for a cluster is unbounded, and restarting the container would not shorten it. */}}
@@ -20,9 +21,8 @@ timeoutSeconds: 2
 failureThreshold: 2592000
 {{- end }}
 
-{{- /* For etcd's container. It fails if etcd should be running and its port has not accepted connections for 60 s. It
-never requires a quorum, and it succeeds while the agent holds etcd back. It tolerates two minutes without a response,
-so that a sidecar restart does not stop etcd. */}}
+{{- /* For etcd's container, only beside an agent that lacks --restart-hung-after. The agent serves this probe, so the
+kubelet also restarts a healthy etcd whose agent is down for two minutes. */}}
 {{- define "etcd-usher.etcdLivenessProbe" -}}
 httpGet: {path: /etcd/livez, port: {{ int (include "etcd-usher.settings" . | fromYaml).port }}}
 periodSeconds: 10

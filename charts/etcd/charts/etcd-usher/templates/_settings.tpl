@@ -45,6 +45,8 @@ planDir: /run/etcd-usher
 # The version of etcd's image, such as v3.6.18. An incompatible version is refused before the member is added.
 etcdVersion: ""
 port: 2383
+# A rollout waits for each pod's next readiness probe.
+readinessProbe: {periodSeconds: 1, failureThreshold: 5}
 tls: {cacert: "", cert: "", key: "", serverName: ""}
 user: ""
 passwordFile: ""
@@ -70,6 +72,8 @@ orphanAfter: ""
 ghostAfter: ""
 janitorAfter: ""
 minVoters: null
+# How long etcd may be hung before the agent kills it, so that the kubelet restarts it; or off.
+restartHungAfter: 180s
 # The daily window for defragmentation. shrinkAt is the older name; defragAt takes precedence.
 defragAt: ""
 shrinkAt: ""
@@ -119,7 +123,7 @@ securityContext:
 {{- if not (or (kindIs "invalid" $value) (and (kindIs "string" $value) (eq $value ""))) }}{{ $_ := set $user $key (deepCopy $value) }}{{ end }}
 {{- end }}
 {{- $settings = mergeOverwrite $settings $chart $user -}}
-{{- range list "orphanAfter" "ghostAfter" "janitorAfter" "defragAt" "shrinkAt" "snapshotEvery" "snapshotChanges" }}
+{{- range list "orphanAfter" "ghostAfter" "janitorAfter" "restartHungAfter" "defragAt" "shrinkAt" "snapshotEvery" "snapshotChanges" }}
 {{- $_ := set $settings . (include "etcd-usher.duration" (get $settings .)) }}
 {{- end }}
 {{- toYaml $settings -}}

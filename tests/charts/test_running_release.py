@@ -1,0 +1,121 @@
+"""What the chart chooses for a new release, what an upgrade keeps, and what it refuses for an older agent. Against a real API server."""
+import subprocess
+
+import pytest
+
+import charts
+from test_api_server import helm, namespace  # noqa: F401 (namespace is a fixture)
+
+PRODUCTION = ("-f", f"{charts.CHART}/values-production.yaml")
+REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
+BACKUPS = "snapshots.to=s3://backups/etcd,snapshots.every=6h,snapshots.s3.secretName=s3"
+
+
+class Release:
+    def __init__(self, api, space, folder):
+        self.api, self.space, self.folder = api, space, folder
+
+    def chart_of(self, commit):
+        archive = subprocess.run(["git", "-C", charts.ROOT, "archive", commit, "charts/etcd"], capture_output=True, check=True).stdout
+        subprocess.run(["tar", "-x", "-C", self.folder], input=archive, check=True)
+        return str(self.folder / "charts/etcd")
+
+    def install(self, *words, chart=charts.CHART):
+        helm(self.api, "install", "etcd", chart, "-n", self.space, *words)
+        return self.pod()
+
+    def refusal(self, *words):
+        """Helm's error for an upgrade, or an empty string."""
+        done = charts.helm("upgrade", "etcd", charts.CHART, "-n", self.space, *words, kubeconfig=str(self.api.kubeconfig))
+        return done.stderr if done.returncode != 0 else ""
+
+    def upgrade(self, *words):
+        assert not self.refusal(*words)
+        return self.pod()
+
+    def pod(self):
+        return self.api.get("statefulset", "etcd", "-n", self.space)["spec"]["template"]["spec"]
+
+
+@pytest.fixture
+def release(api, namespace, tmp_path):  # noqa: F811
+    return Release(api, namespace, tmp_path)
+
+
+def uses_hook(pod):
+    return list(charts.containers_of(pod)) == ["usher", "etcd"] and "postStart" in pod["initContainers"][0]["lifecycle"]
+
+
+def hung_limit(pod):
+    """What restarts a hung etcd: the agent's setting, and whether the kubelet has a probe."""
+    containers = charts.containers_of(pod)
+    return charts.env_of(containers["usher"]).get("USHER_RESTART_HUNG_AFTER"), "livenessProbe" in containers["etcd"]
+
+
+def test_a_new_release_gets_the_hook_and_keeps_it(release):
+    pod = release.install()
+    assert uses_hook(pod) and hung_limit(pod) == ("180s", False) and REQUIRED not in pod["affinity"]["podAntiAffinity"]
+    assert release.upgrade() == pod
+    assert not uses_hook(release.upgrade("--set", "usher.installBy=container"))
+    assert not uses_hook(release.upgrade("--reset-values"))
+
+
+def test_a_new_production_release_needs_separate_nodes_until_it_is_told_otherwise(release):
+    pod = release.install(*PRODUCTION)
+    assert pod["affinity"]["podAntiAffinity"][REQUIRED][0]["topologyKey"] == "kubernetes.io/hostname"
+    assert "separateNodes=preferred" in helm(release.api, "get", "notes", "etcd", "-n", release.space)
+    assert release.upgrade(*PRODUCTION) == pod
+    assert REQUIRED not in release.upgrade(*PRODUCTION, "--set", "separateNodes=preferred")["affinity"]["podAntiAffinity"]
+    assert REQUIRED not in release.upgrade(*PRODUCTION)["affinity"]["podAntiAffinity"]
+
+
+def test_a_reinstalled_cluster_is_not_new(release):
+    release.install(*PRODUCTION, "--set", "separateNodes=preferred")
+    release.api.kubectl("-n", release.space, "patch", "configmap", "etcd-usher", "--type=merge", "-p", '{"data":{"cluster-id":"c1"}}')
+    helm(release.api, "uninstall", "etcd", "-n", release.space)
+    release.api.wait(lambda: not release.api.items("pods", release.space, "app.kubernetes.io/component=etcd"), "the pods are gone", 60)
+    assert REQUIRED not in release.install(*PRODUCTION)["affinity"]["podAntiAffinity"]
+
+
+@pytest.mark.parametrize("values", [(), PRODUCTION], ids=["defaults", "production"])
+def test_an_upgrade_changes_the_pods_only_together_with_the_agent(release, values):
+    old = release.chart_of("efef1dad")
+    pod = release.install(*(("-f", f"{old}/values-production.yaml") if values else ()), chart=old)
+    assert hung_limit(pod) == (None, True)
+    assert release.upgrade("--reuse-values") == pod
+    assert release.upgrade(*values, "--set", "auth.jwt.ttl=5m") == pod
+
+    newer = release.upgrade(*values, "--set", "usher.image.tag=newer")
+
+    assert hung_limit(newer) == ("180s", False)
+    assert uses_hook(newer) == uses_hook(pod) and newer["affinity"] == pod["affinity"]
+
+
+@pytest.mark.parametrize("commit, known, unknown", [
+    ("cf6b3d6", "snapshots.every=1h", "snapshots.changes=10s"),
+    ("cf6b3d6", "usher.logLevel=debug", "usher.installBy=hook"),
+    ("efef1dad", "snapshots.changes=10s", "snapshots.keepFor=30d"),
+])
+def test_a_value_that_the_running_agent_lacks_is_refused(release, commit, known, unknown):
+    release.install("--set", BACKUPS, chart=release.chart_of(commit))
+    pod = release.upgrade("--reuse-values", "--set", known)
+
+    refusal = release.refusal("--reuse-values", "--set", unknown)
+
+    assert unknown.split("=")[0] in refusal and "usher.image.tag" in refusal and release.pod() == pod
+    assert release.refusal("--reuse-values", "--set", f"{unknown},usher.image.registry=mirror.example.com")
+    assert release.upgrade("--reuse-values", "--set", f"{unknown},usher.image.tag=newer") != pod
+
+
+@pytest.mark.parametrize("values, expected", [
+    ("livenessProbe.enabled=false", None),
+    ("livenessProbe.periodSeconds=5,livenessProbe.failureThreshold=2", "70s"),
+])
+def test_the_values_of_the_liveness_probe_configure_the_agent(values, expected):
+    assert hung_limit(charts.pod_of(charts.objects("--set", values))) == (expected, False)
+
+
+def test_required_separation_keeps_the_users_own_terms():
+    own = '{"podAntiAffinity":{"%s":[{"topologyKey":"rack"}]}}' % REQUIRED
+    terms = charts.pod_of(charts.objects("--set", "separateNodes=required", "--set-json", f"affinity={own}"))["affinity"]["podAntiAffinity"][REQUIRED]
+    assert [term["topologyKey"] for term in terms] == ["rack", "kubernetes.io/hostname"]
