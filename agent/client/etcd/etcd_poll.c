@@ -362,6 +362,11 @@ static void on_list_reply(struct probe *probe, struct http_batch *batch, const s
             probe->access = REASON_ACCESS_PROXY;
         poll_settle(probe, ENDPOINT_REFUSES,
                     probe->access == REASON_ACCESS_PROXY ? reason_sentence(REASON_ACCESS_PROXY) : err.text);
+    } else if (probe->has_linearizable_list && !member_id_equals(probe->range_from, header.member)) {
+        /* The local etcd is a new member, as after a restore. Its version may lack a linearizable list. */
+        probe->has_linearizable_list = false;
+        probe->range_from = (struct member_id){0};
+        poll_send(poll, batch, probe, REQUEST_RANGE);
     } else if (member_id_is_known(probe->range_from) && !member_id_equals(probe->range_from, header.member)) {
         poll_settle(probe, ENDPOINT_REFUSES,
                     "different members respond at this address (a load balancer?), so the member list cannot be read "

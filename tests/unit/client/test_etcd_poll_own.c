@@ -196,6 +196,31 @@ static void a_status_that_arrives_after_the_list_is_waited_for(void **state)
     free(view);
 }
 
+/* A restore gives the local etcd a new member ID. That is no load balancer, and the new etcd may be older. */
+static void a_new_local_member_gets_a_linearizable_read(void **state)
+{
+    static struct settings settings;
+    struct cluster_view *view = calloc(1, sizeof *view);
+    struct lister lister = {.version = "3.4.45"};
+    struct fake_server local;
+    struct etcd_client client;
+
+    (void)state;
+    assert_non_null(view);
+    fake_server_start(&local, serve_as_lister, &lister);
+    snprintf(settings.local_endpoint, sizeof settings.local_endpoint, "%s", local.url);
+    assert_true(etcd_client_init(&client, &settings, -1, NULL));
+    client.linearizable_member.value = 7;
+    poll_local(&client, &local, view);
+    assert_string_equal(view->endpoints[0].problem, "");
+    assert_true(view->live == LIVE_REACHABLE && view->endpoints[0].has_quorum);
+    assert_int_equal(atomic_load(&lister.reads), 1);
+    assert_int_equal(atomic_load(&lister.lists), 2); /* the first one proves nothing */
+    etcd_client_done(&client);
+    fake_server_stop(&local);
+    free(view);
+}
+
 /* If the member list is itself linearizable, the local etcd gets no separate read from the second poll on. A refused
  * list then means the same as a refused read, and the poll waits for the status. */
 static void a_linearizable_list_replaces_the_read(void **state)
@@ -342,6 +367,7 @@ int main(void)
                                        cmocka_unit_test(an_identified_endpoint_is_not_waited_for),
                                        cmocka_unit_test(a_status_that_arrives_after_the_list_is_waited_for),
                                        cmocka_unit_test(a_linearizable_list_replaces_the_read),
+                                       cmocka_unit_test(a_new_local_member_gets_a_linearizable_read),
                                        cmocka_unit_test(a_removed_member_gets_no_status_request_and_is_not_waited_for),
                                        cmocka_unit_test(the_version_is_also_learned_from_a_status)};
     return cmocka_run_group_tests_name("etcd_poll_own", tests, NULL, NULL);
