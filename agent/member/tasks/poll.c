@@ -123,15 +123,17 @@ static void take_access(struct sidecar *sidecar)
     sidecar->poll.access_seen = seen;
 }
 
-/* The agent has no token for some seconds after authentication is enabled, and after a start. That is no refusal. */
+/* The agent has no token for some seconds after authentication is enabled, and after a start. That is no refusal. And a
+ * poll without a response shows no refusal either, but only a member list proves that etcd accepts the agent. */
 static void report_access(struct sidecar *sidecar)
 {
     const struct usher *usher = &sidecar->usher;
     enum reason access = sidecar->iteration.access, warned = sidecar->poll.access_warned;
-    const char *problem = usher->view.endpoints[0].problem;
+    const struct endpoint_view *own = &usher->view.endpoints[0];
     struct message message;
 
     if (access == warned || access != usher->view.access ||
+        (access == REASON_UNKNOWN && usher->view.live != LIVE_REACHABLE) ||
         (usher->view.awaits_login && world_now_ms(usher->world) - sidecar->poll.access_since_ms < LOGIN_AWAITED_MS))
         return;
     sidecar->poll.access_warned = access;
@@ -140,7 +142,10 @@ static void report_access(struct sidecar *sidecar)
         return;
     }
     message_set_reason(&message, access);
-    message_seen(&message, "%s", problem[0] != '\0' ? problem : "reported by another member");
+    if (own->problem[0] != '\0')
+        message_seen(&message, "%s", own->problem);
+    else
+        message_seen(&message, "reported by %s", own->access == access ? "the local etcd" : "another member");
     usher_warn(usher, access, "AccessRefused", &message);
 }
 

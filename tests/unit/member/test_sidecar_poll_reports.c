@@ -180,6 +180,21 @@ static void a_second_consecutive_refusal_is_reported(void **state)
     assert_int_equal(logged_after(4, "resolved: "), 1);
 }
 
+static void an_etcd_that_does_not_respond_resolves_no_refusal(void **state)
+{
+    (void)state;
+    fake.view.endpoints[0].access = REASON_ACCESS_NO_USER;
+    for (int i = 0; i < 2; i++) {
+        fake.view.access = REASON_ACCESS_NO_USER;
+        assert_int_equal(logged_after(4, "reported by the local etcd"), 1);
+        fake.view.access = REASON_UNKNOWN;
+        fake.view.live = LIVE_NO_QUORUM;
+        assert_int_equal(logged_after(4, "resolved: "), 0);
+    }
+    fake.view.live = LIVE_REACHABLE;
+    assert_int_equal(logged_after(1, "resolved: "), 1);
+}
+
 /* A wrong --local-endpoint must not make the pod ready based on another member's health. */
 static void another_member_at_our_address_is_logged_once_and_ignored(void **state)
 {
@@ -350,6 +365,7 @@ int main(void)
         TEST(an_alarm_is_logged_once_and_persists_while_etcd_is_unresponsive),
         TEST(a_bad_version_is_logged_once),
         TEST(a_second_consecutive_refusal_is_reported),
+        TEST(an_etcd_that_does_not_respond_resolves_no_refusal),
         TEST(another_member_at_our_address_is_logged_once_and_ignored),
         TEST(unreadable_data_is_not_reported_as_a_wrong_endpoint),
         TEST(a_closed_local_endpoint_is_logged_once),
