@@ -301,3 +301,17 @@ bool etcd_client_has_user(const struct etcd_client *client, const char *address)
 {
     return credentials_for(client, address)->user[0] != '\0';
 }
+
+void etcd_client_explain_login(const struct etcd_client *client, struct usher_error *err)
+{
+    const struct etcd_login *login = &client->login;
+
+    if (login->batch != NULL && !login->has_new_token) {
+        usher_error_seen(err, "etcd has not answered the login after %lld s",
+                         (long long)(monotonic_ms() - login->sent_at_ms) / 1000);
+        usher_error_next(err, "check that etcd has a quorum, and enough CPU time to verify a password");
+    } else if (login->access == REASON_ACCESS_LOGIN) {
+        usher_error_seen(err, "the login failed: %s", login->problem);
+        usher_error_next(err, "%s", reason_remedy(REASON_ACCESS_LOGIN));
+    }
+}

@@ -114,9 +114,7 @@ enum watch_end etcd_client_watch(struct etcd_client *client, const char *address
     }
     if (watch.stream.end == WATCH_COMPACTED)
         *out_compacted = watch.stream.compacted;
-    if (watch.stream.end == WATCH_FAILED && watch.stream.revision == 0 && client->login.access == REASON_ACCESS_LOGIN) {
-        usher_error_seen(err, "the login failed: %s", client->login.problem);
-        usher_error_next(err, "%s", reason_remedy(REASON_ACCESS_LOGIN));
-    }
+    if (watch.stream.end == WATCH_FAILED && watch.stream.revision == 0)
+        etcd_client_explain_login(client, err);
     return watch.stream.end;
 }

@@ -113,10 +113,8 @@ bool etcd_client_snapshot(struct etcd_client *client, const char *address, const
         is_done =
             renew_rejected_token(client, address, download.refusal) && read_once(client, address, &download, limits);
     /* With a client certificate, etcd takes a client that could not log in for the certificate's user. */
-    if (!is_done && download.stream.sum.bytes == 0 && client->login.access == REASON_ACCESS_LOGIN) {
-        usher_error_seen(err, "the login failed: %s", client->login.problem);
-        usher_error_next(err, "%s", reason_remedy(REASON_ACCESS_LOGIN));
-    }
+    if (!is_done && download.stream.sum.bytes == 0)
+        etcd_client_explain_login(client, err);
     snapshot_stream_done(&download.stream);
     return is_done;
 }

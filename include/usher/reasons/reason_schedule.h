@@ -9,8 +9,7 @@
       "a scheduled snapshot is due, but this member's data may be incomplete",                                         \
       NO_ACTION("nothing: another member takes it. While a CORRUPT alarm is active, no member does"))                  \
     X(978, SCHEDULE_FAILED, "schedule-failed", "Snapshots", "the scheduled snapshot failed on this member",            \
-      "correct the reported error, such as the backup location, its credentials or its free space. The agent "         \
-      "retries, and then another member takes over")                                                                   \
+      "correct the reported error. The agent retries, and then another member takes over")                             \
     X(979, SCHEDULE_LATE, "schedule-late", "Snapshots",                                                                \
       "the last successful snapshot is older than twice the backup interval",                                          \
       "run `etcd-usher status` on each member to see why its snapshots fail (docs/backup-restore.md)")

@@ -4,8 +4,7 @@
 #define USHER_REASONS_SHIPPING(X)                                                                                      \
     X(1640, SHIPPING_OURS, "changes-ours", "Continuous backup", "uploading the changes from this member", NO_REMEDY)   \
     X(1641, SHIPPING_FAILED, "changes-failed", "Continuous backup", "the continuous backup failed on this member",     \
-      "correct the reported error, such as the backup location or its credentials. The agent retries, and another "    \
-      "member takes over")                                                                                             \
+      "correct the reported error. The agent retries, and another member takes over")                                  \
     X(1642, SHIPPING_GAP, "changes-gap", "Continuous backup",                                                          \
       "the continuous backup has a gap, and continues from a new snapshot",                                            \
       "`etcd-usher snapshot LOCATION --list` shows the revisions that can be restored. If gaps recur, check the "      \

@@ -14,6 +14,7 @@
 
 #include "http_bench.h"
 #include "usher/client/etcd/etcd_client.h"
+#include "usher/client/etcd/etcd_watch.h"
 
 #define HEADER "\"header\":{\"cluster_id\":\"9\",\"member_id\":\"1\"}"
 #define REFUSAL(text) "{\"code\":3,\"message\":\"etcdserver: " text "\"}"
@@ -392,6 +393,29 @@ static void each_access_problem_has_its_reason(void **state)
     }
 }
 
+static bool keep_watching(void *self)
+{
+    (void)self;
+    return true;
+}
+
+static void a_watch_names_the_login_that_it_waited_for(void **state)
+{
+    static const atomic_int never;
+    struct bench *bench = *state;
+    struct usher_error err = {0};
+    uint64_t compacted = 0;
+
+    bench->etcd.login_awaits = &never;
+    fake_clock_allow_after(&bench->etcd.logins, 1, 10 * 1000);
+    assert_int_equal(etcd_client_watch(&bench->client, bench->etcd.server.url,
+                                       &(struct watch_request){.first = 1, .on_tick = keep_watching}, deadline_never(),
+                                       &compacted, &err),
+                     WATCH_FAILED);
+    if (strstr(err.text, "has not answered the login after 10 s") == NULL || err.message.next_bytes == 0)
+        fail_msg("%s", err.text);
+}
+
 static void a_denial_without_a_token_is_not_blamed_on_the_user(void **state)
 {
     struct bench *bench = *state;
@@ -588,6 +612,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(waiting_for_a_quorum_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_dead_machine_does_not_lengthen_the_pause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_member_that_shuts_down_does_not_lengthen_the_pause, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_watch_names_the_login_that_it_waited_for, set_up, tear_down),
         cmocka_unit_test_setup_teardown(logins_are_rare, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_missing_gateway_is_recognized, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_unresponsive_endpoint_is_not_waited_for_again, set_up, tear_down),

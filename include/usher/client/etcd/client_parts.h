@@ -60,6 +60,8 @@ void etcd_client_token_refused(struct etcd_client *client, const char *address);
  * may never accept tokens that other members issue. */
 void etcd_client_voter_refused(struct etcd_client *client, const char *address);
 bool etcd_client_has_user(const struct etcd_client *client, const char *address);
+/* For a call that etcd has not served: adds to `err` that the login failed, or is still unanswered, if that is so. */
+void etcd_client_explain_login(const struct etcd_client *client, struct usher_error *err);
 /* The body of a login or a password change, with that form of the password (usher/volume/password.h). The caller
  * cleanses and frees it. Returns NULL and sets `err` on failure. */
 char *etcd_credentials_body(const struct tls_settings *settings, size_t form, struct usher_error *err);
