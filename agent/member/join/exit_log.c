@@ -22,9 +22,8 @@ static bool read_json(const char *text, char out[EXIT_LOG_BYTES])
         strcmp(message, "discovery failed") == 0) /* etcd 3.5 to 3.7 log this for any startup error */
         snprintf(out, EXIT_LOG_BYTES, "%.700s", error);
     else if (is_line)
-        snprintf(out, EXIT_LOG_BYTES, "%s%.300s%s%.400s",
-                 is_warning ? "no error was logged; a warning, possibly unrelated: " : "", message,
-                 error[0] != '\0' ? ": " : "", error);
+        snprintf(out, EXIT_LOG_BYTES, "%s%.300s%s%.400s", is_warning ? "its last warning, possibly unrelated: " : "",
+                 message, error[0] != '\0' ? ": " : "", error);
     json_decref(line);
     return is_line;
 }
@@ -75,9 +74,20 @@ static bool describe_kill(const char *status, char out[EXIT_LOG_BYTES])
     return true;
 }
 
+/* Outside Kubernetes the launcher is not etcd's parent, so only an error of this level shows that etcd exited itself.
+ */
+static bool is_final(const char *line)
+{
+    json_t *root = json_loads(line, 0, NULL);
+    bool is_lesser = json_text_is(root, "level", "warn") || json_text_is(root, "level", "error");
+
+    json_decref(root);
+    return !is_lesser && strstr(line, " E | ") == NULL && strstr(line, "\terror\t") == NULL;
+}
+
 void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES])
 {
-    char line[FILE_BYTES + 1], status[64], error[EXIT_LOG_BYTES] = "", code[48] = "";
+    char line[FILE_BYTES + 1], status[64], error[EXIT_LOG_BYTES] = "", code[128] = "";
 
     if (!plan_dir_read_text(settings, ETCD_EXIT_FILE, status, sizeof status))
         status[0] = '\0';
@@ -88,7 +98,10 @@ void exit_log_read(const struct settings *settings, char out[EXIT_LOG_BYTES])
     if (number_after(status, ETCD_EXIT_CODE) > 0)
         snprintf(code, sizeof code, "exit code %ld%s", number_after(status, ETCD_EXIT_CODE),
                  error[0] != '\0' ? "; " : "");
-    snprintf(out, EXIT_LOG_BYTES, "%s%.710s", code, error);
+    else if (error[0] != '\0' && !is_final(line))
+        snprintf(code, sizeof code,
+                 "status unknown (the service manager's or the kernel's log shows whether it was killed); ");
+    snprintf(out, EXIT_LOG_BYTES, "%s%.*s", code, (int)(EXIT_LOG_BYTES - 1 - strlen(code)), error);
 }
 
 void exit_log_clear(const struct settings *settings)

@@ -128,8 +128,8 @@ static void a_warning_is_not_reported_as_the_cause_of_an_exit(void **state)
         const char *status, *text;
         bool is_quoted;
     } rows[] = {
-        {"", "possibly unrelated", true}, /* the launcher was not etcd's parent, or is older */
-        {"code 1", "exit code 1", true},
+        {"", "whether it was killed", true}, /* the launcher was not etcd's parent, or is older */
+        {"code 1", "exit code 1; its last warning, possibly unrelated", true},
         {"signal 9", "signal 9", false},
         {"out-of-memory", "kernel: out of memory", false},
         {"with-launcher", "together with its launcher", false},
@@ -150,6 +150,29 @@ static void a_warning_is_not_reported_as_the_cause_of_an_exit(void **state)
     assert_false(scratch_exists(scratch_path("%s/" ETCD_EXIT_FILE, fake.settings.plan_dir)));
 }
 
+static void only_a_fatal_error_explains_an_exit_of_unknown_status(void **state)
+{
+    static const struct {
+        const char *line;
+        bool is_explained;
+    } rows[] = {
+        {"{\"level\":\"error\",\"msg\":\"first\"}", false},
+        {"{\"level\":\"fatal\",\"msg\":\"second\"}", true},
+        {"2026-01-01 00:00:00.000000 E | rafthttp: third", false},
+        {"panic: fourth", true},
+    };
+
+    (void)state;
+    health = DATA_INTACT;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        write_plan_file(ETCD_END_FILE, rows[i].line);
+        run_seconds(30);
+        assert_int_equal(fake.events, i + 1);
+        if ((strstr(fake.last_event_text, "status unknown") == NULL) != rows[i].is_explained)
+            fail_msg("%s", fake.last_event_text);
+    }
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -158,6 +181,7 @@ int main(void)
         TEST(each_outage_is_checked_separately),
         TEST(intact_data_and_a_terminating_pod_cause_no_event),
         TEST(the_last_log_line_is_reported),
+        TEST(only_a_fatal_error_explains_an_exit_of_unknown_status),
         TEST(a_warning_is_not_reported_as_the_cause_of_an_exit),
     };
     return cmocka_run_group_tests_name("sidecar_data", tests, NULL, NULL);
