@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "usher/util/pem.h"
 #include "usher/util/text_file.h"
 #include "usher/util/utc_time.h"
 
@@ -13,7 +14,7 @@ enum { CERTIFICATES_BYTES = 512 * 1024 };
 
 X509 *certificate_parse(const char *pem, size_t pem_bytes)
 {
-    BIO *in = BIO_new_mem_buf(pem, (int)pem_bytes);
+    BIO *in = pem_open(pem, pem_bytes);
     X509 *certificate = in != NULL ? PEM_read_bio_X509(in, NULL, NULL, NULL) : NULL;
 
     BIO_free(in);
@@ -39,6 +40,49 @@ bool certificate_times_read(const X509 *certificate, struct certificate_times *o
     if (is_read)
         *out = times;
     return is_read;
+}
+
+static bool has_namesake(const X509 *ca, const STACK_OF(X509) * trusted)
+{
+    for (int i = 0; i < sk_X509_num(trusted); i++)
+        if (sk_X509_value(trusted, i) != ca && X509_subject_name_cmp(sk_X509_value(trusted, i), ca) == 0)
+            return true;
+    return false;
+}
+
+/* True if a presented certificate names the CA's subject as its issuer, but the CA has signed none of them. */
+static bool is_wrong_issuer(const X509 *ca, const STACK_OF(X509) * presented, const STACK_OF(X509) * trusted)
+{
+    bool is_named = false;
+
+    for (int i = 0; i < sk_X509_num(presented); i++) {
+        X509 *link = sk_X509_value(presented, i);
+        if (X509_NAME_cmp(X509_get_issuer_name(link), X509_get_subject_name(ca)) != 0)
+            continue;
+        if (!has_namesake(ca, trusted) || X509_verify(link, X509_get0_pubkey(ca)) == 1)
+            return false;
+        is_named = true;
+    }
+    return is_named;
+}
+
+int certificate_verify(X509_STORE_CTX *context)
+{
+    STACK_OF(X509) *trusted = X509_STORE_get1_all_certs(X509_STORE_CTX_get0_store(context));
+    STACK_OF(X509) *candidates = trusted != NULL ? sk_X509_dup(trusted) : NULL;
+    int result;
+
+    (void)ERR_set_mark(); /* libcurl would report a mismatched signature as its own error */
+    for (int i = sk_X509_num(candidates) - 1; i >= 0; i--)
+        if (is_wrong_issuer(sk_X509_value(candidates, i), X509_STORE_CTX_get0_untrusted(context), trusted))
+            (void)sk_X509_delete(candidates, i);
+    (void)ERR_pop_to_mark();
+    if (candidates != NULL && sk_X509_num(candidates) < sk_X509_num(trusted))
+        X509_STORE_CTX_set0_trusted_stack(context, candidates);
+    result = X509_verify_cert(context);
+    sk_X509_free(candidates);
+    sk_X509_pop_free(trusted, X509_free);
+    return result;
 }
 
 /* A wrong date, purpose or name is another fault, and OpenSSL and Go do not agree on all of those. */
@@ -69,7 +113,7 @@ static STACK_OF(X509) * read_all(const char *path)
 {
     struct bounded_text text USHER_CLEANUP(bounded_text_done) = {.max_bytes = CERTIFICATES_BYTES};
     bool is_read = path[0] != '\0' && text_file_read(path, CERTIFICATES_BYTES, &text, NULL) == TEXT_FILE_READ;
-    BIO *in = is_read ? BIO_new_mem_buf(bounded_text_c(&text), (int)text.length_bytes) : NULL;
+    BIO *in = is_read ? pem_open(bounded_text_c(&text), text.length_bytes) : NULL;
     STACK_OF(X509) *all = in != NULL ? sk_X509_new_null() : NULL;
     X509 *next;
 
@@ -85,15 +129,18 @@ static STACK_OF(X509) * read_all(const char *path)
 struct certificate_times certificate_read_chain(const char *path, const char *ca_path)
 {
     STACK_OF(X509) *presented = read_all(path), *trusted = sk_X509_num(presented) > 0 ? read_all(ca_path) : NULL;
-    X509_STORE_CTX *context = sk_X509_num(presented) > 0 ? X509_STORE_CTX_new() : NULL;
+    X509_STORE *store = sk_X509_num(presented) > 0 ? X509_STORE_new() : NULL;
+    X509_STORE_CTX *context = store != NULL ? X509_STORE_CTX_new() : NULL;
     struct certificate_times times = {0};
 
-    if (context != NULL && X509_STORE_CTX_init(context, NULL, sk_X509_value(presented, 0), presented) == 1) {
-        X509_STORE_CTX_set0_trusted_stack(context, trusted);
-        (void)X509_verify_cert(context); /* even a failure leaves the chain as far as it could be built */
+    for (int i = 0; store != NULL && i < sk_X509_num(trusted); i++)
+        (void)X509_STORE_add_cert(store, sk_X509_value(trusted, i));
+    if (context != NULL && X509_STORE_CTX_init(context, store, sk_X509_value(presented, 0), presented) == 1) {
+        (void)certificate_verify(context); /* even a failure leaves the chain as far as it could be built */
         times = certificate_chain_times(context);
     }
     X509_STORE_CTX_free(context);
+    X509_STORE_free(store);
     sk_X509_pop_free(presented, X509_free);
     sk_X509_pop_free(trusted, X509_free);
     if (path[0] != '\0')

@@ -16,14 +16,17 @@ pytestmark = pytest.mark.one_version
 
 
 class Certificate:
-    """A CA, or with `pod` a certificate for the addresses of all pods. It is self-signed without `signer`."""
+    """A CA, or with `pod` a certificate for the addresses of all pods. It is self-signed without `signer`.
 
-    def __init__(self, bed, name, days, signer=None, pod=None):
+    With `subject`, it has no authority key identifier, so only its signature shows which CA issued it."""
+
+    def __init__(self, bed, name, days, signer=None, pod=None, subject=None):
         self.path, self.key = bed.folder / f"{name}.crt", bed.folder / f"{name}.key"
         addresses = "".join(f"IP:{each.ip}," for each in bed.pods)
         extensions = ["basicConstraints=critical,CA:FALSE", f"subjectAltName={addresses}IP:127.0.0.1"] if pod else []
+        extensions += ["authorityKeyIdentifier=none"] if subject else []
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
-                        "-nodes", "-subj", f"/O={name}", "-days", str(days), "-keyout", self.key, "-out", self.path,
+                        "-nodes", "-subj", f"/O={subject or name}", "-days", str(days), "-keyout", self.key, "-out", self.path,
                         *(["-CA", signer.path, "-CAkey", signer.key] if signer else []),
                         *(word for extension in extensions for word in ("-addext", extension))],
                        check=True, capture_output=True, timeout=60)
@@ -131,3 +134,29 @@ def test_the_peer_ca_counts_although_the_agent_does_not_use_it(bed):
     pod.start_and_wait()
     wait_for_expiry_in(pod, 20)
     assert metric(pod, "peer_certificate_untrusted") == 0
+
+
+def test_two_cas_may_have_one_subject(bed):
+    [pod] = bed.set(1)
+    authorities = [Certificate(bed, name, 3650, subject="ca") for name in ("old", "new")]
+    mount(bed, authorities, [Certificate(bed, "first", 90, authorities[0], pod, "etcd")])
+    use_tls(bed, pod)
+    pod.start_and_wait()
+    wait_for_expiry_in(pod, 90)
+    mount(bed, authorities, [Certificate(bed, "second", 100, authorities[1], pod, "etcd")])
+    wait_for_expiry_in(pod, 100)
+    assert not said(pod, "peer-certificate-untrusted") and not said(pod, "etcd-is-not-trusted")
+    mount(bed, authorities, [Certificate(bed, "third", 110, Certificate(bed, "foreign", 3650, subject="ca"), pod, "etcd")])
+    wait_until(lambda: metric(pod, "peer_certificate_untrusted") == 1, pod.sidecar.tail)
+
+
+def test_pem_files_may_have_blank_lines(bed):
+    [pod] = bed.set(1)
+    root = Certificate(bed, "root", 20)
+    mount(bed, [root], [Certificate(bed, "leaf", 90, root, pod)])
+    for file in (bed.folder / "tls").iterdir():
+        file.write_text(file.read_text().replace("\n", "\n\n"))
+    use_tls(bed, pod)
+    pod.start_and_wait()
+    wait_for_expiry_in(pod, 20)
+    wait_until(lambda: metric(pod, "peer_certificate_untrusted") == 0, pod.sidecar.tail)

@@ -11,6 +11,9 @@ enum { CERTIFICATE_DATES_BYTES = 192 };
 /* Returns the first certificate of a PEM text, which the caller frees, or NULL. */
 X509 *certificate_parse(const char *pem, size_t pem_bytes);
 USHER_MUST_CHECK bool certificate_times_read(const X509 *certificate, struct certificate_times *out);
+/* X509_verify_cert(), with Go's choice of the issuer. Among trusted CAs with one subject, OpenSSL tries only the first,
+ * unless the certificate has an authority key identifier. `context` needs a store, and can verify only once. */
+int certificate_verify(X509_STORE_CTX *context);
 /* Returns the times of the certificate that expires first in the chain that a verification has built, whether or not it
  * succeeded. CAs that are trusted but not part of the chain do not count. */
 struct certificate_times certificate_chain_times(const X509_STORE_CTX *verified);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "scratch.h"
+#include "usher/util/bounded_text.h"
 #include "usher/util/certificate.h"
 #include "usher/util/utc_time.h"
 
@@ -120,11 +121,78 @@ static void a_missing_or_invalid_file_is_unreadable(void **state)
     assert_int_equal(facts.serves, TRI_UNKNOWN);
 }
 
+/* Appends a certificate without key identifiers. Its issuer is always "ca", and it is a CA if it has that subject. */
+static void append_signed(const char *path, const char *subject, EVP_PKEY *key, EVP_PKEY *signer, long days)
+{
+    X509 *certificate = X509_new();
+    FILE *file = fopen(path, "a");
+
+    assert_true(certificate != NULL && file != NULL);
+    X509_set_version(certificate, 2);
+    X509_gmtime_adj(X509_getm_notBefore(certificate), -DAY_S);
+    X509_gmtime_adj(X509_getm_notAfter(certificate), days * DAY_S);
+    X509_set_pubkey(certificate, key);
+    X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "O", MBSTRING_ASC, (const unsigned char *)subject,
+                               -1, -1, 0);
+    X509_NAME_add_entry_by_txt(X509_get_issuer_name(certificate), "O", MBSTRING_ASC, (const unsigned char *)"ca", -1,
+                               -1, 0);
+    extend(certificate, NID_basic_constraints, strcmp(subject, "ca") == 0 ? "CA:TRUE" : "CA:FALSE");
+    assert_true(X509_sign(certificate, signer, EVP_sha256()) > 0);
+    assert_int_equal(PEM_write_X509(file, certificate), 1);
+    fclose(file);
+    X509_free(certificate);
+}
+
+static void the_issuer_is_the_ca_that_signed_among_those_with_its_subject(void **state)
+{
+    enum { TRUSTED = 2 };
+    EVP_PKEY *keys[] = {EVP_EC_gen("P-256"), EVP_EC_gen("P-256"), EVP_EC_gen("P-256")}, *own = EVP_EC_gen("P-256");
+    const char *folder = *state;
+
+    for (int i = 0; i < TRUSTED; i++)
+        append_signed(scratch_path("%s/ca.crt", folder), "ca", keys[i], keys[i], 10 + i);
+    for (int i = 0; i <= TRUSTED; i++) {
+        const char *path = scratch_path("%s/%d.crt", folder, i);
+        struct certificate_times chain;
+        append_signed(path, "etcd", own, keys[i], 90);
+        chain = certificate_read_chain(path, scratch_path("%s/ca.crt", folder));
+        assert_int_equal(chain.is_untrusted, i == TRUSTED);
+        assert_int_equal((chain.until_s - chain.from_s) / DAY_S - 1, i == TRUSTED ? 90 : 10 + i);
+        EVP_PKEY_free(keys[i]);
+    }
+    EVP_PKEY_free(own);
+}
+
+static void blank_lines_within_a_block_are_skipped(void **state)
+{
+    static const char *const line_ends[] = {"\n\n", "\r\n\r\n", "\n \t\n"};
+    const char *path = scratch_path("%s/etcd.crt", (const char *)*state);
+
+    for (size_t i = 0; i < sizeof line_ends / sizeof line_ends[0]; i++) {
+        char line[128], text[4096] = "";
+        struct certificate_facts facts;
+        FILE *file;
+        write_certificate(path, NULL, 0, DAY_S);
+        file = fopen(path, "r");
+        assert_non_null(file);
+        while (fgets(line, sizeof line, file) != NULL)
+            text_append(text, sizeof text, "", "%.*s%s", (int)strlen(line) - 1, line, line_ends[i]);
+        fclose(file);
+        scratch_write(path, text, strlen(text));
+        certificate_read(path, "", &facts);
+        assert_int_equal(facts.state, CERTIFICATE_READ);
+        assert_int_equal(certificate_read_chain(path, "").until_s, facts.times.until_s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(key_usages_and_hosts_are_read, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(an_invalid_period_is_reported_with_dates, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(the_issuer_is_the_ca_that_signed_among_those_with_its_subject, scratch_make,
+                                        scratch_remove),
+        cmocka_unit_test_setup_teardown(blank_lines_within_a_block_are_skipped, scratch_make, scratch_remove),
         cmocka_unit_test(the_warning_starts_shortly_before_expiry),
         cmocka_unit_test_setup_teardown(a_missing_or_invalid_file_is_unreadable, scratch_make, scratch_remove),
     };
