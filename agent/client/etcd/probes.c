@@ -86,10 +86,11 @@ static void ignore_reply(void *self, size_t index, const struct http_reply *repl
     (void)self, (void)index, (void)reply; /* even a failed handshake delivers the certificate */
 }
 
-struct certificate_times etcd_read_certificate(void *client, const char *url, const char *authority_or_null,
+struct certificate_times etcd_read_certificate(void *self, const char *url, const char *authority_or_null,
                                                struct deadline deadline)
 {
-    const struct http_tls tls = {.ca_file = authority_or_null, .cert_file = "", .key_file = ""};
+    struct etcd_client *client = self;
+    const struct http_tls tls = {.ca_file = client->checked_ca, .cert_file = "", .key_file = ""};
     const struct etcd_request request = {.path = "/version",
                                          .is_anonymous = true,
                                          .tls = authority_or_null != NULL ? &tls : NULL,
@@ -98,8 +99,10 @@ struct certificate_times etcd_read_certificate(void *client, const char *url, co
 
     if (!url_is_https(url))
         return (struct certificate_times){0};
+    if (authority_or_null != NULL)
+        snprintf(client->checked_ca, sizeof client->checked_ca, "%s", authority_or_null);
     etcd_send_all(client, &url, 1, &request, deadline, ignore_reply, NULL);
-    return http_client_certificate_times(((struct etcd_client *)client)->http, url);
+    return http_client_certificate_times(client->http, url);
 }
 
 /* --- etcd flags --- */

@@ -2,6 +2,8 @@
  * Functions of etcd/ that go directly into the tables of struct world take their struct etcd_client as `void *`. */
 #pragma once
 
+#include <limits.h>
+
 #include "usher/client/http/http_client.h"
 #include "usher/io/world.h"
 #include "usher/settings/settings.h"
@@ -61,6 +63,7 @@ struct etcd_client {
     const struct settings *settings; /* borrowed */
     struct http_client *http;
     struct http_tls tls, remote_tls;
+    char checked_ca[PATH_MAX]; /* the CA file of etcd_read_certificate(), since `http` keeps the pointer */
     struct etcd_login login;
     struct cached_cluster cached;
     struct held_stream stream;

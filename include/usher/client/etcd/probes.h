@@ -12,7 +12,7 @@ void etcd_probe_ports(void *client, const char *const *urls, size_t count, const
 void etcd_read_flags(void *client, const char *const *addresses, size_t count, struct deadline deadline,
                      struct member_settings *out);
 
-struct certificate_times etcd_read_certificate(void *client, const char *url, const char *authority_or_null,
+struct certificate_times etcd_read_certificate(void *self, const char *url, const char *authority_or_null,
                                                struct deadline deadline);
 
 /* Parses the command line in a member's /debug/vars. Returns false, with *out untouched, if there is none. */
