@@ -138,7 +138,8 @@ static void note_finding(struct location_memory *memory, const struct iteration 
         note_loss(memory, iteration, now_ms);
 }
 
-/* Write-only credentials are a normal setup, so this is no warning. A known loss stands until the next snapshot. */
+/* Write-only credentials are a normal setup, so this is no warning. A known loss stands until the next snapshot, and a
+ * second writer until the next listing. */
 static void note_failure(struct location_memory *memory, const struct message *cause)
 {
     message_quote(cause, memory->status.problem, sizeof memory->status.problem);
@@ -146,7 +147,6 @@ static void note_failure(struct location_memory *memory, const struct message *c
         log_info("the backup location is not verified: %s", memory->status.problem);
     if (memory->status.state == LOCATION_VERIFIED)
         memory->status.state = LOCATION_UNVERIFIED;
-    message_clear(&memory->writer_warning);
 }
 
 /* --- the job --- */

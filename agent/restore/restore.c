@@ -184,6 +184,12 @@ static bool needs_backups(const struct restore_decision *decision)
     return decision->reason == REASON_RESCUE_NOTHING_LEFT || decision->reason == REASON_RESTORE_OLD_AGENT;
 }
 
+/* A store that is down may have the snapshot. */
+static enum reason source_failure(const struct restore_run *run)
+{
+    return run->store != NULL && store_is_unavailable(run->store) ? REASON_STORE_UNREADABLE : REASON_NO_SNAPSHOT;
+}
+
 static enum reason staging_failure(const struct restore_run *run)
 {
     enum reason reason = run->store != NULL ? store_result(run->store)->reason : REASON_UNKNOWN;
@@ -192,7 +198,7 @@ static enum reason staging_failure(const struct restore_run *run)
                    reason == REASON_TIMELINE_AMBIGUOUS || reason == REASON_TIMELINE_DIVERGED ||
                    reason == REASON_STORE_KEY_MISSING || reason == REASON_STORE_KEY_WRONG
                ? reason
-               : REASON_NO_SNAPSHOT;
+               : source_failure(run);
 }
 
 /* Observes, waits and stages until a decision needs neither. On failure `out` has the reason, and err the message. */
@@ -337,7 +343,7 @@ static enum usher_exit restore(struct restore_run *run, struct usher_error *err)
     int lock;
 
     if (!restore_open_source(run, err))
-        return end_with_error(run, REASON_NO_SNAPSHOT, err);
+        return end_with_error(run, source_failure(run), err);
     lock = lock_staging(run, err);
     if (lock < 0)
         return end_with_error(run, REASON_COMMAND_FAILED, err);

@@ -1,12 +1,14 @@
 """What `status` says about the backup is true of the location, or is marked as unverified."""
 import json
+import subprocess
 import time
 import urllib.request
 
 import pytest
+from bed.bed import USHER
 from bed.process import wait_until
-from bed.restore import log_of, put
-from s3_server import KEY, S3Server, WRITER
+from bed.restore import deploy_fixture, log_of, put  # noqa: F401
+from s3_server import KEY, Refusal, S3Server, WRITER
 from test_continuous_backup import assert_restorable, await_backup, changes, s3, secure_pods, snapshots, start  # noqa: F401
 
 pytestmark = pytest.mark.slow
@@ -100,3 +102,28 @@ def test_the_interval_starts_at_the_time_of_day(bed):
     pod.start_and_wait()
     wait_until(lambda: len(list(folder.glob("*.db"))) == 2, "the first snapshot, and the scheduled one", 150)
     assert time.strftime("etcd-%Y%m%dT%H%M", time.gmtime(moment_s)) in max(folder.glob("*.db")).name
+
+
+@pytest.mark.one_version
+@pytest.mark.parametrize("code, reason", [("NoSuchBucket", "snapshot-not-found"), ("", "snapshot-unreadable")], ids=["the-store", "a-proxy"])
+def test_only_the_stores_own_404_shows_that_there_is_no_backup(s3, code, reason):  # noqa: F811
+    def run(*words):
+        return subprocess.run([USHER, *words], env=s3.env(KEY), capture_output=True, text=True, timeout=60)
+    s3.refuse = Refusal(404, code, "not found")
+    checked = run("check-location", "s3://backups/etcd", "a1")
+    assert (checked.returncode == 0) == ("does not exist" in run("snapshot", "s3://backups/etcd", "--list").stderr) == bool(code), checked
+    assert json.loads(run("snapshot", "s3://backups/etcd", "--check", "--output=json").stdout)["reason"] == reason
+
+
+@pytest.mark.one_version
+def test_an_outage_of_the_store_proves_nothing_about_its_contents(bed, deploy, s3):  # noqa: F811
+    west = deploy(bed.set(1), env={"USHER_SNAPSHOT_EVERY": "40s", "USHER_SNAPSHOT_TO": "s3://backups/etcd", **s3.env(KEY)}).start()
+    pod, = west.pods
+    await_state([pod], "verified")
+    s3.objects["backups"][f"etcd/etcd-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime(time.time() + 1))}-9-{'f' * 16}.db"] = b""
+    wait_until(lambda: log_of(pod, "snapshot-two-writers"), "the second writer is reported")
+    s3.refuse = Refusal(503, "ServiceUnavailable", "down for maintenance")
+    refused = west.kubectl.usher("restore", "--from", "s3://backups/etcd", "--yes")
+    assert refused.outcome == (3, "snapshot-unreadable") and "down for maintenance" in refused.output, refused.output
+    await_state([pod], "unverified")
+    assert "two clusters write" in json.dumps(json.loads(pod.probe("/status?own")[1])["warnings"])

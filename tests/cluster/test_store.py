@@ -274,7 +274,7 @@ def test_what_s3_says(bed, s3, tool):
     s3.refuse = Refusal(403, "AccessDenied", "User: arn:x is not authorized")
     fails("access keys are not allowed to write s3://backups/x/etcd-", "Seen: AccessDenied: User: arn:x is not authorized. Next: grant them s3:PutObject")
     s3.refuse = Refusal(503, "SlowDown", "Reduce your request rate.")
-    fails("is busy. Seen: SlowDown: Reduce your request rate. Next: try again")
+    fails("is busy. Seen: SlowDown: Reduce your request rate. Next: if this lasts, check")
     s3.refuse = Refusal(200, "", "")
     fails("Seen: HTTP status 200", "--s3-endpoint")
     s3.refuse, s3.room = None, 500_000
@@ -306,3 +306,13 @@ def test_an_authority_of_its_own(bed, tool):
         assert "s3://backups/x/etcd-" in tool("write", "s3://backups/x", SINGLE, server=server, AWS_CA_BUNDLE=str(authority.ca))
     finally:
         server.close()
+
+
+@pytest.mark.one_version
+def test_a_proxy_that_rewrites_the_host_header_is_named(s3, tool):
+    def rewrite(handler):
+        handler.headers.replace_header("Host", "backend.internal")
+        handler.check()
+    s3.faults.append(("^GET", rewrite))
+    said = tool("newest", "s3://backups/x")
+    assert "SignatureDoesNotMatch" in said and "Host header" in said, said

@@ -36,8 +36,10 @@ bool store_stat(const struct store *store, struct folder_item *out, struct usher
 
 bool store_is_absent(const struct store *store, const struct store_location *location)
 {
-    return store->s3 != NULL ? store->s3->status == 404 : access(location->path, F_OK) != 0 && errno == ENOENT;
+    return store->s3 != NULL ? store->s3->is_absent : access(location->path, F_OK) != 0 && errno == ENOENT;
 }
+
+bool store_is_unavailable(const struct store *store) { return store->s3 != NULL && store->s3->is_unavailable; }
 
 /* Credentials may be allowed to read and not to list. A policy for "PREFIX/" and below denies reading the object
  * "PREFIX". */

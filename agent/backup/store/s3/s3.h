@@ -45,6 +45,8 @@ struct s3 {
     size_t part_bytes;     /* S3_PART_BYTES */
     int64_t backoff_ms;    /* S3_BACKOFF_MS */
     long status;           /* HTTP status of the last request of s3_execute() or s3_read(); 0 = no response */
+    bool is_absent;        /* that response was S3's own for a missing bucket or object. A proxy may send a 404 too */
+    bool is_unavailable;   /* that request got no response, or only that of a failing server or a proxy */
     CURLM *downloads;      /* keeps the connection of s3_read() and s3_delete() open; NULL before the first */
     struct s3_write_mode mode;
     struct s3_write write;

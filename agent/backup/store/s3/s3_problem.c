@@ -14,6 +14,9 @@ struct advice {
     const char *headline, *next;
 };
 
+/* The request was already retried, and the reader may be looking at a job that the agent repeats by itself. */
+#define WAIT_FOR_SERVER "if this lasts, check the status of that server and the network path to it"
+
 /* A row matches by its error code. If no row does, a row matches by its HTTP status. */
 static const struct {
     const char *code; /* NULL = none */
@@ -48,17 +51,19 @@ static const struct {
      "add a lifecycle rule that deletes old snapshots, or raise the bucket's quota"},
     {"XMinioStorageFull", 507, "%h is out of storage space",
      "free up space there, for example with a lifecycle rule that deletes old snapshots"},
-    {"RequestTimeout", 0, "%h timed out waiting for data", "try again; if it recurs, etcd or this machine is too slow"},
-    {"SlowDown", 429, "%h is busy", "try again"},
-    {"ServiceUnavailable", 503, "%h is busy", "try again"},
-    {"InternalError", 500, "%h reported an internal error", "try again, and check the server's log"},
-    {NULL, 404, "%p does not exist", "check its name and the S3 endpoint"},
+    {"RequestTimeout", 0, "%h timed out waiting for data",
+     "if this recurs, check the load of etcd and of this machine"},
+    {"SlowDown", 429, "%h is busy", WAIT_FOR_SERVER},
+    {"ServiceUnavailable", 503, "%h is busy", WAIT_FOR_SERVER},
+    {"InternalError", 500, "%h reported an internal error", "check the server's log"},
+    {NULL, 404, "it is unknown whether %p exists: %h names no missing bucket or object",
+     "check --s3-endpoint, and the routes of any proxy in front of the server"},
     {NULL, 407, "the proxy for %h requires authentication",
      "add the credentials to the proxy variable, or add the server to NO_PROXY"},
     {NULL, 413, "%h, or a proxy in front of it, limits the size of a request",
      "allow at least 9 MB (in nginx: client_max_body_size)"},
-    {NULL, 502, "a gateway or proxy cannot reach %h", "try again"},
-    {NULL, 504, "a gateway or proxy cannot reach %h", "try again"},
+    {NULL, 502, "a gateway or proxy cannot reach %h", WAIT_FOR_SERVER},
+    {NULL, 504, "a gateway or proxy cannot reach %h", WAIT_FOR_SERVER},
 };
 
 static const struct {
@@ -340,7 +345,7 @@ static bool explain_transport_error(const struct response *response, struct ushe
         if (call->result == by_result[i].result)
             return report(response, by_result[i].headline, cause, by_result[i].next, err);
     snprintf(seen, sizeof seen, "after %.1f MB: %s", (double)(call->sent_bytes + call->taken_bytes) / 1e6, cause);
-    return report(response, "the connection to %h was lost", seen, "try again", err);
+    return report(response, "the connection to %h was lost", seen, WAIT_FOR_SERVER, err);
 }
 
 bool s3_call_explain(const struct s3_call *call, const struct store_location *location, struct usher_error *err)

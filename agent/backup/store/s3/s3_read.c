@@ -10,6 +10,18 @@
 
 enum { PROGRESS_BYTES = 1024 * 1024 /* this much progress resets a download's retry count */, ETAG_BYTES = 256 };
 
+static void note_response(struct s3 *s3, const struct s3_call *call)
+{
+    char code[64] = "";
+
+    s3->status = s3_call_has_response(call) ? call->status : 0;
+    if (s3->status == 404)
+        (void)s3_element(bounded_text_c(&call->reply), "Code", code, sizeof code);
+    s3->is_absent = strcmp(code, "NoSuchKey") == 0 || strcmp(code, "NoSuchBucket") == 0;
+    s3->is_unavailable = (s3->status == 0 && !call->has_local_error) || (s3->status == 404 && !s3->is_absent) ||
+                         s3->status == 429 || s3->status >= 500;
+}
+
 static bool run(struct s3 *s3, const struct s3_request *request, const struct store_limits *limits,
                 struct s3_call *call, struct usher_error *err)
 {
@@ -23,7 +35,7 @@ static bool run(struct s3 *s3, const struct s3_request *request, const struct st
 
     if (s3_call_needs_renewal(call))
         s3_renew_expire(&s3->access);
-    s3->status = s3_call_has_response(call) ? call->status : 0;
+    note_response(s3, call);
     return is_done;
 }
 
@@ -76,7 +88,7 @@ bool s3_delete(struct s3 *s3, const struct store_location *object, const struct 
                                        .connections = shared_connections(s3)};
     char cause[MESSAGE_BYTES / 4];
     struct s3_call call;
-    bool is_deleted = s3_execute(s3, &request, object, limits, &call, err) || s3->status == 404;
+    bool is_deleted = s3_execute(s3, &request, object, limits, &call, err) || s3->is_absent;
 
     s3_call_end(&call);
     if (is_deleted || s3->status != 403)

@@ -110,6 +110,8 @@ struct store_result {
 
 /* The result of the last store_fetch(), or the reason why the last store_find_newest() or store_list() failed. */
 const struct store_result *store_result(const struct store *store);
+/* True if the last read or listing failed because the server did not respond, or was out of order. */
+bool store_is_unavailable(const struct store *store);
 /* Like store_fetch(), but reads `fd` (a pipe or a file, which stays open) to its end. `label` names it in messages, and
  * `key_file` is --decryption-key. Sets *out_result even on failure. Unless `data_dir` is NULL, requires enough free
  * space for a restore there. */
