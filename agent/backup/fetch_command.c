@@ -11,8 +11,8 @@
 #include "usher/backup/entry_points.h"
 #include "usher/io/job_api.h"
 #include "usher/member/restore/rules/restore_sources.h"
-#include "usher/record/origin_json.h"
 #include "usher/record/record_json.h"
+#include "usher/record/saved_origin.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/text_file.h"
 #include "usher/volume/data_dir.h"
@@ -48,7 +48,7 @@ static bool save_origin(const char *path, const struct timeline_result *result, 
     char data_dir[PATH_MAX];
 
     text_file_directory_of(path, data_dir, sizeof data_dir);
-    return origin_file_write(data_dir, (struct cluster_id){0}, &origin, err);
+    return saved_origin_write(data_dir, (struct cluster_id){0}, &origin, err);
 }
 
 /* The file gets its name last, so that the agent never reads one whose password is half reset. */

@@ -5,7 +5,7 @@
 #include "backup/continuous/timeline_parts.h"
 #include "backup/store/store_lineage.h"
 #include "usher/io/job_api.h"
-#include "usher/record/origin_json.h"
+#include "usher/record/saved_origin.h"
 
 /* From the snapshot that a restore of the newest change would use. */
 static uint64_t restorable_revision(const struct name_list *snapshots, const struct timeline *segments,
@@ -46,12 +46,12 @@ void location_add_missing_markers(struct store *store, const struct store_limits
 {
     const struct lineage *lineage = store->lineage;
     const struct lineage_cluster *own = lineage_find(lineage, store->running);
-    const struct cluster_origin origin = origin_file_read(data_dir, store->running);
+    struct cluster_origin origin;
 
     if (lineage == NULL)
         return;
     if (own != NULL && own->last_write_s > 0 && !cluster_origin_is_known(&own->origin) &&
-        cluster_origin_is_known(&origin))
+        saved_origin_read(data_dir, store->running, &origin, NULL) && cluster_origin_is_known(&origin))
         mark(store, limits, &(struct lineage_marker){own->id, own->last_write_s, origin, .is_copy = false});
     for (const struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++)
         if (lineage_needs_copy_marker(one))

@@ -10,8 +10,8 @@
 #include "usher/member/join/observe.h"
 #include "usher/member/survey.h"
 #include "usher/member/tasks/task.h"
-#include "usher/record/origin_json.h"
 #include "usher/record/record_json.h"
+#include "usher/record/saved_origin.h"
 #include "usher/util/json_fields.h"
 
 /* A valid snapshot may outlast the interval. One that stalls ends much earlier. */
@@ -36,7 +36,7 @@ struct snapshot_memory {
     int64_t blocked_since_ms; /* since when a due snapshot cannot even be attempted; 0 = it can */
     struct message failure;   /* of our last attempt; empty = it succeeded, or there was none */
     struct cluster_origin origin;
-    bool has_read_origin;
+    bool has_read_origin, has_warned_of_origin;
 };
 
 /* --- the cluster's origin, which the jobs read from the volume --- */
@@ -46,24 +46,35 @@ static void learn_origin(struct snapshot_memory *memory, const struct iteration 
     struct usher_error err = {0};
 
     if (cluster_origin_merge(&memory->origin, &origin) &&
-        !origin_file_write(iteration->usher->settings->data_dir, iteration->cluster, &memory->origin, &err))
+        !saved_origin_write(iteration->usher->settings->data_dir, iteration->cluster, &memory->origin, &err))
         log_failure(LOG_LEVEL_WARN, &err, "cannot save which cluster this one was restored from");
 }
 
 /* Without --restore-from, a snapshot that was fetched earlier is not what the cluster started with. */
-static void find_origin(struct snapshot_memory *memory, const struct iteration *iteration)
+static bool read_origin(struct snapshot_memory *memory, const struct iteration *iteration, struct usher_error *err)
 {
     const struct settings *settings = iteration->usher->settings;
+    struct cluster_origin saved, fetched = {0};
 
+    if (!saved_origin_read(settings->data_dir, iteration->cluster, &saved, err) ||
+        (settings->join.restores && !saved_origin_read(settings->data_dir, (struct cluster_id){0}, &fetched, err)))
+        return false;
+    (void)cluster_origin_merge(&memory->origin, &saved);
+    learn_origin(memory, iteration, fetched);
+    return true;
+}
+
+static void find_origin(struct snapshot_memory *memory, const struct iteration *iteration)
+{
     if (!iteration->own.has_quorum || !cluster_id_is_known(iteration->cluster))
         return;
     if (!memory->has_read_origin) {
-        const struct cluster_origin saved = origin_file_read(settings->data_dir, iteration->cluster);
+        struct usher_error err = {0};
 
-        memory->has_read_origin = true;
-        (void)cluster_origin_merge(&memory->origin, &saved);
-        if (settings->join.restores)
-            learn_origin(memory, iteration, origin_file_read(settings->data_dir, (struct cluster_id){0}));
+        memory->has_read_origin = read_origin(memory, iteration, &err);
+        if (!memory->has_read_origin && !memory->has_warned_of_origin)
+            log_message(LOG_LEVEL_WARN, NULL, &err.message);
+        memory->has_warned_of_origin = !memory->has_read_origin;
     }
     learn_origin(memory, iteration, lineage_recorded_origin(&iteration->usher->record, iteration->cluster));
 }

@@ -4,7 +4,7 @@
 
 #include "backup/store/store_lineage.h"
 #include "usher/backup/snapshot/snapshot_location.h"
-#include "usher/record/origin_json.h"
+#include "usher/record/saved_origin.h"
 
 enum { WRITE_MS = 10 * 1000 }; /* the sidecar gives up on a snapshot that reports no progress for 45 s */
 
@@ -20,8 +20,10 @@ void snapshot_record_origin(const struct admin_command *admin, const struct snap
 
     if (!snapshot_target_is_series(target) || !cluster_id_is_known(cluster))
         return;
-    saved = origin_file_read(admin->settings->data_dir, cluster);
-    (void)cluster_origin_merge(&marker.origin, &saved);
+    if (saved_origin_read(admin->settings->data_dir, cluster, &saved, &why))
+        (void)cluster_origin_merge(&marker.origin, &saved);
+    else
+        admin_print(admin, "warning: %s", why.text);
     if (cluster_origin_is_known(&marker.origin) && !store_write_marker(target->store, &marker, &limits, &why))
         admin_print(admin, "warning: cannot record in the backup location which cluster this one was restored from: %s",
                     why.text);

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "log_bench.h"
 #include "scratch.h"
 #include "usher/backup/entry_points.h"
 
@@ -299,6 +300,24 @@ static void a_corrupt_alarm_is_reported_as_the_cause(void **state)
     assert_non_null(strstr(fake.last_event_text, "CORRUPT"));
 }
 
+static void an_unreadable_origin_is_reported_once_and_read_again(void **state)
+{
+    const char *path = scratch_path("%s/usher-origin.json", fake.settings.data_dir);
+    char text[128];
+
+    (void)state;
+    snprintf(text, sizeof text, "{\"cluster-id\":\"%x\",\"origin\":{\"replaces\":\"ab\"}}", (unsigned)FAKE_CLUSTER);
+    scratch_write(path, text, 20);
+    log_bench_begin();
+    run_after(1000);
+    run_after(1000);
+    assert_int_equal(log_bench_count("usher-origin.json"), 1);
+    log_bench_end();
+    scratch_write(scratch_path("%s/usher-origin.json", fake.settings.data_dir), text, strlen(text));
+    run_after(1000);
+    assert_int_equal(sidecar.report.status.origin.replaced.value, 0xab);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -317,6 +336,7 @@ int main(void)
         TEST(an_agent_that_is_locked_out_reports_a_failure),
         TEST(being_locked_out_is_no_failure_if_another_member_takes_it),
         TEST(a_corrupt_alarm_is_reported_as_the_cause),
+        TEST(an_unreadable_origin_is_reported_once_and_read_again),
     };
     return cmocka_run_group_tests_name("sidecar_snapshot", tests, NULL, NULL);
 }
