@@ -146,6 +146,20 @@ static bool list_across_compaction(struct listing *listing, const struct snapsho
            snapshot_history_replay(listing->scratch.copy, history->compacted + 1, last, sink, err);
 }
 
+/* etcd records no times. The location may also have the history of this cluster's original, or of a copy. */
+static bool list_by_time(struct listing *listing, const struct change_sink *sink, struct usher_error *err)
+{
+    struct admin_command *admin = listing->admin;
+    struct timeline_request request = {.target = admin->settings->history.to};
+
+    admin_poll(admin);
+    request.cluster = admin->facts.cluster;
+    request.prefers_cluster = cluster_id_is_known(request.cluster);
+    if (!request.prefers_cluster)
+        admin_print(admin, "warning: etcd did not report its cluster ID, so the backup is chosen as for a restore");
+    return list_backup(listing, admin->settings->snapshot_to, request, sink, err);
+}
+
 static bool list_cluster(struct listing *listing, const struct change_sink *sink, struct usher_error *err)
 {
     const struct settings *settings = listing->admin->settings;
@@ -153,8 +167,8 @@ static bool list_cluster(struct listing *listing, const struct change_sink *sink
     uint64_t lowest = range->start.revision != 0 ? range->start.revision : range->to.revision;
     struct snapshot_history history;
 
-    if (range->start.time_ms != 0 || range->to.time_ms != 0) /* etcd records no times */
-        return list_backup(listing, settings->snapshot_to, (struct timeline_request){.target = range->to}, sink, err);
+    if (range->start.time_ms != 0 || range->to.time_ms != 0)
+        return list_by_time(listing, sink, err);
     if (!copy_member(listing, err) || !snapshot_history_read(listing->scratch.copy, &history, err))
         return false;
     if (lowest != 0 && lowest <= history.compacted && settings->snapshot_to[0] != '\0')

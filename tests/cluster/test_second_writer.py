@@ -163,3 +163,17 @@ def test_segments_reveal_a_copy_with_write_only_credentials_and_encryption(bed, 
         assert json.loads(done.stdout).get("revision") == revision, done
     with restored(bed, file) as address:
         assert read_keys(address) & {"customer", "later", "test-data"} == {"customer", "later"}
+
+
+def test_changes_by_time_are_those_of_the_cluster_that_is_asked(bed, deploy):
+    production = start_production(bed, deploy, USHER_SNAPSHOT_CHANGES="1s")
+    staging = start_from_backup(bed, deploy, production, "staging")
+    await_backup(staging.pods)
+    since = f"--from-time={next_second():%FT%TZ}"
+    sites = {"test-data": staging, "real-data": production}
+    for key, site in sites.items():
+        await_backup(site.pods, put(site.pods[0], key))
+    for key, site in sites.items():
+        for flags in [since], [since, f"--to-time={next_second():%FT%TZ}"]:
+            done = site.exec(site.pods[0], "changes", *flags)
+            assert [name for name in sites if name.encode() in done.stdout] == [key], done

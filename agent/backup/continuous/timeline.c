@@ -77,6 +77,8 @@ static struct timeline_choice choose_cluster(const struct backup *backup, uint64
         return timeline_choose_by_revision(&backup->timeline, request->target.revision, request->cluster);
     if (request->target.time_ms > 0)
         return timeline_choose_by_time(&backup->timeline, backup->goal.time, request->cluster);
+    if (request->prefers_cluster && timeline_snapshot_before(&backup->timeline, request->cluster, UINT64_MAX) > 0)
+        return (struct timeline_choice){.cluster = request->cluster};
     newest = timeline_choose_newest(&backup->timeline);
     return first == 0 || cluster_id_is_known(newest.rival)
                ? newest

@@ -225,7 +225,8 @@ void timeline_add_to_lineage(const struct timeline *timeline, struct lineage *li
 static bool is_left_out(const struct backup *backup, struct cluster_id cluster)
 {
     return lineage_is_copy(backup->timeline.lineage, cluster) &&
-           !(backup_has_target(backup) && cluster_id_equals(cluster, backup->request.cluster));
+           !((backup_has_target(backup) || backup->request.prefers_cluster) &&
+             cluster_id_equals(cluster, backup->request.cluster));
 }
 
 void backup_drop_copies(struct backup *backup)

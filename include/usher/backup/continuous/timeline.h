@@ -20,6 +20,7 @@ struct timeline_request {
     /* Chooses between clusters that both have the target, even if it is a copy; 0 = unknown. */
     struct cluster_id cluster;
     bool reads_only_cluster;  /* no other cluster than that is chosen */
+    bool prefers_cluster;     /* without a target too, that is chosen if the location has a snapshot of it */
     uint64_t confirmed;       /* the revision that a user was shown: later changes are left out; 0 = none */
     bool has_no_target_flags; /* the caller is --restore-from, so messages must not advise --to-revision for it */
 };
