@@ -143,14 +143,21 @@ static void recognize_our_pods(const struct restore_run *run, bool out[ASKED_VOL
 }
 
 /* Before a migration's source has pods, its own former URLs may look like the target's, and be suggested for --gone.
- * So only a pod name excludes one of its pods. */
-static bool names_no_target_member(const struct restore_members *members, const char *url_or_id)
+ * So only a pod name excludes one of its pods, and that pod may not exist yet. */
+static bool names_source_of_migration(const struct restore_run *run, const char *text)
 {
+    const struct restore_members *members = &run->facts.members;
+    const struct set_record *record = &run->admin->usher.record;
+    const struct stateful_set_facts ours = stateful_set_named(run->admin->settings->join.slot_name);
     struct member_id id = {0};
-    size_t matches = admin_find_member(&members->list, url_or_id, &id);
+    size_t matches = admin_find_member(&members->list, text, &id);
 
-    return matches == 0 ||
-           (matches == 1 && members->of[member_list_find(&members->list, id) - members->list.members].is_ours);
+    if (matches > 0)
+        return matches == 1 && members->of[member_list_find(&members->list, id) - members->list.members].is_ours;
+    for (size_t i = 0; i < record->endpoint_count; i++)
+        if (url_equals(record->endpoints[i], text))
+            return true;
+    return ours.name[0] != '\0' && strcmp(stateful_set_named(text).name, ours.name) == 0;
 }
 
 static bool mark_gone(struct restore_run *run, const char *name_or_id, struct usher_error *err)
@@ -162,7 +169,7 @@ static bool mark_gone(struct restore_run *run, const char *name_or_id, struct us
     size_t ours = restore_members_find(members, name_or_id);
     struct member_id id = ours < members->list.count ? members->list.members[ours].id : (struct member_id){0};
 
-    if (record->has_migrated_away && !member_id_is_known(id) && names_no_target_member(members, name_or_id))
+    if (record->has_migrated_away && !member_id_is_known(id) && names_source_of_migration(run, name_or_id))
         return true;
     /* Our own pod comes first: at another site, its name may be a host name. */
     if (!member_id_is_known(id) && admin_find_member(&members->list, name_or_id, &id) != 1) {

@@ -72,7 +72,8 @@ def test_the_source_of_a_migration_replaces_its_lost_target(bed, deploy):
 
     east.lose_nodes(*east.pods)
     gone = advised_gone(west.kubectl.usher(*restore))
-    assert west.replicas == 0
+    mistyped = west.kubectl.usher(*restore, f"{gone},ectd-1")
+    assert mistyped.outcome == (3, "order-no-such-member") and "ectd-1" in mistyped.output and west.replicas == 0, mistyped.output
     assert west.kubectl.usher(*restore, gone).outcome == COMPLETE
     restored = assert_replaced(original, west.pods, has=["before-the-migration", "after-the-migration"])
     assert all(is_archived(pod, "before-the-migration") for pod in west.pods) and west.record["moved-away"] == "false"
