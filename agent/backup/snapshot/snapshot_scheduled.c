@@ -6,6 +6,7 @@
 #include "backup/rules/schedule_decision.h"
 #include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/restore/restore.h"
 
 enum { PRINT_EVERY_MS = 1000, LIST_MS = 15 * 1000 };
 
@@ -34,21 +35,20 @@ void scheduled_note_progress(void *self)
         print_progress(run);
 }
 
-static void describe_foreign(const struct location_facts *facts, const struct store_entry *foreign, uint64_t reached,
-                             struct message *out)
+static void describe_foreign(struct scheduled_run *run, const struct location_facts *facts,
+                             const struct store_entry *foreign, uint64_t reached)
 {
-    char target[48] = "";
+    struct bounded_text command USHER_CLEANUP(bounded_text_done) = {.max_bytes = MESSAGE_BYTES};
+    bool has_segments = reached > foreign->name.revision;
 
-    if (reached > foreign->name.revision)
-        snprintf(target, sizeof target, " --to-revision=%" PRIu64, reached);
-    message_seen(out, "this is cluster %" PRIx64 " at revision %" PRIu64 "; %s %s revision %" PRIu64,
+    restore_add_backup_command(&command, run->admin->settings, foreign->location, has_segments ? reached : 0);
+    message_seen(&run->warning, "this is cluster %" PRIx64 " at revision %" PRIu64 "; %s %s revision %" PRIu64,
                  facts->cluster.value, facts->revision, foreign->location,
-                 target[0] != '\0' ? "and its segments have" : "has", reached);
-    message_next(out,
-                 "if this cluster should have that data, run `kubectl usher restore --from %s%s%s`. Otherwise set "
+                 has_segments ? "and its segments have" : "has", reached);
+    message_next(&run->warning,
+                 "if this cluster should have that data, run %s. Otherwise set "
                  "--snapshot-to (chart: snapshots.to) to a location of its own",
-                 foreign->location, target,
-                 snapshot_encoding_of(foreign->location) == SNAPSHOT_AGE ? " --decryption-key=KEY_FILE" : "");
+                 bounded_text_c(&command));
 }
 
 static bool judge(struct scheduled_run *run, const struct location_facts *facts, const struct store_entry *entries,
@@ -73,8 +73,8 @@ static bool judge(struct scheduled_run *run, const struct location_facts *facts,
         return true;
     message_set(&run->warning, "%s",
                 reason_sentence(verdict == LOCATION_SHARED ? REASON_STORE_SHARED : REASON_STORE_FOREIGN));
-    describe_foreign(facts, &entries[at], timeline_reach(segments, entries[at].name.cluster, entries[at].name.revision),
-                     &run->warning);
+    describe_foreign(run, facts, &entries[at],
+                     timeline_reach(segments, entries[at].name.cluster, entries[at].name.revision));
     if (verdict == LOCATION_SHARED)
         return true;
     usher_error_message(err, &run->warning);

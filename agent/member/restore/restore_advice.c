@@ -49,8 +49,8 @@ static bool is_encrypted(const struct settings *settings, const struct restore_s
                                  : suffix != NULL && strcmp(suffix, ".age") == 0;
 }
 
-void restore_add_command(struct bounded_text *text, const struct settings *settings,
-                         const struct restore_source *source, const char *gone)
+static void begin_command(struct bounded_text *text, const struct settings *settings,
+                          const struct restore_source *source)
 {
     bool has_plugin = uses_plugin(settings);
 
@@ -61,6 +61,24 @@ void restore_add_command(struct bounded_text *text, const struct settings *setti
         add_quoted(text, source->name);
         bounded_text_add_c(text, is_encrypted(settings, source) ? " --decryption-key=KEY_FILE" : "");
     }
+}
+
+void restore_add_backup_command(struct bounded_text *text, const struct settings *settings, const char *snapshot,
+                                uint64_t revision)
+{
+    struct restore_source source = {0};
+
+    snprintf(source.name, sizeof source.name, "%s", snapshot);
+    begin_command(text, settings, &source);
+    if (revision > 0)
+        bounded_text_printf(text, " --to-revision=%" PRIu64, revision);
+    end_command(text, settings);
+}
+
+void restore_add_command(struct bounded_text *text, const struct settings *settings,
+                         const struct restore_source *source, const char *gone)
+{
+    begin_command(text, settings, source);
     if (gone[0] != '\0') {
         bounded_text_add_c(text, " --gone=");
         add_quoted(text, gone);
