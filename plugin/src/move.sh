@@ -33,15 +33,29 @@ of_source_usher() { # FIELD
         fail "cannot read the StatefulSet $from_set; see kubectl's error above. Nothing was changed."
 }
 
+# Prints the names of the ConfigMaps and Secrets in the agent's `envFrom` that set recipients, under any prefix.
+imported_recipients() {
+    local kind names name data
+    for kind in configmap:configMapRef secret:secretRef; do
+        names=$(of_source_usher "envFrom[*].${kind#*:}.name") || exit
+        for name in $names; do
+            data=$(kubectl_at source get "${kind%:*}" "$name" --ignore-not-found -o 'jsonpath={.data}') ||
+                fail "cannot read the ${kind%:*} $name, so it is unknown whether the source encrypts its snapshots. Add --snapshot FILE for an unencrypted one on this machine, or take one yourself and add --snapshot none. Nothing was changed." 3
+            [[ $data != *RECIPIENTS\":\"[!\"]* ]] || say "$name"
+        done
+    done
+}
+
 # Prints the source's backup location if its backups are encrypted. Its data must then not reach this machine by default.
 # A command in the pod gets the container's variables, but not its flags.
 encrypted_location() {
     local variable flags location=''
     variable=$(of_source_usher 'env[?(@.name=="USHER_SNAPSHOT_RECIPIENTS")].name') && flags=$(of_source_usher args) || exit
+    [ -n "$variable" ] || variable=$(imported_recipients) || exit
     [[ -n $variable || $flags == *--snapshot-recipients* ]] || return 0
     [ -z "$variable" ] || location=$(of_source_usher 'env[?(@.name=="USHER_SNAPSHOT_TO")].value') || exit
     { is_location "$location" && [[ $location != *\$\(* ]]; } ||
-        fail "the source encrypts its snapshots, but its variables name no location for one. Add --snapshot FILE for an unencrypted one on this machine, or take one yourself and add --snapshot none. Nothing was changed." 3
+        fail "the source encrypts its snapshots, but its \`env\` names no location for one. Add --snapshot FILE for an unencrypted one on this machine, or take one yourself and add --snapshot none. Nothing was changed." 3
     say "$location"
 }
 

@@ -140,6 +140,29 @@ def test_an_encrypted_source_leaves_no_plain_snapshot(bed, context, tmp_path):
     assert ["snapshot", "-"] not in commands
 
 
+@pytest.mark.one_version
+@pytest.mark.parametrize("kind, reference", [("ConfigMap", "configMapRef"), ("Secret", "secretRef")])
+def test_recipients_from_env_from_prevent_a_plain_snapshot(bed, context, monkeypatch, kind, reference):
+    source, = bed.grow(bed.set(1))
+    west, east = context("west", [source]), context("east")
+    east.pods = [bed.pod("etcd-0", "east", join=[source])]
+    template = west._template()
+    template["spec"]["initContainers"][1]["envFrom"] = [{reference: {"name": "absent", "optional": True}}, {reference: {"name": "backup"}}]
+    monkeypatch.setattr(west, "_template", lambda: template)
+
+    def plan(**data):
+        west.add({"kind": kind, "metadata": {"name": "backup"}, "data": data})
+        return start_move(east, "--dry-run").wait()
+    assert "snapshot: etcd-before-the-move" in plan(AWS_REGION="east", USHER_SNAPSHOT_RECIPIENTS="").output
+    refused = plan(USHER_SNAPSHOT_RECIPIENTS="age1")
+    assert refused.code == 3 and "--snapshot FILE" in refused.output, refused.output
+    template["spec"]["initContainers"][1]["env"] = [{"name": "USHER_SNAPSHOT_TO", "value": "file:/backups"}]
+    assert "snapshot: file:/backups" in plan(USHER_SNAPSHOT_RECIPIENTS="age1").output
+    west.kubectl.forbidden = {kind.lower()}
+    refused = plan()
+    assert refused.code == 3 and "unknown whether the source encrypts" in refused.output, refused.output
+
+
 def test_names_that_the_old_side_does_not_know(person):
     """The new members would stay learners for ever: an etcdctl over there says so, where no etcd-usher can."""
     said, scaled = person({}, "--snapshot=none", etcdctl="dialing: lookup etcd-0.east on 10.96.0.10:53: no such host")
