@@ -127,12 +127,12 @@ check_members() { # FIRST-ORDINAL REPLICAS
         report_check stop "the agent cannot read the member list. For credentials, pass --password-secret or --client-secret"
         return
     fi
-    has_preflight_finding not-root || report_check ok "etcd accepts the agent's requests"
+    report_check ok "the agent can read the member list"
     check_authentication "$1"
     if has_preflight_finding certificate-lacks-host; then
         report_check warn "a certificate lacks the name of the next pod, $to_set-$next. Issue one with more names before you scale up"
-    elif [ -n "$(set_field etcdFlags)" ] && ! has_preflight_finding certificate-unreadable; then
-        report_check ok "the certificates include the name of the next pod, $to_set-$next"
+    elif has_preflight_finding certificate-unreadable; then
+        report_check warn "not checked: whether the certificates include the name of the next pod, $to_set-$next. The temporary pod cannot read one of them"
     fi
     text=''
     for ((ordinal = $1; ordinal < next; ordinal++)); do
