@@ -1,4 +1,4 @@
-"""A read-only S3 server with a continuous backup of any age. Names and files are computed when they are requested.
+"""An S3 server with a continuous backup of any age. Names and files are computed when they are requested, and uploads are discarded.
 
 Each segment has one revision, ten seconds after the previous one, and a snapshot follows every six hours. Each revision puts a new key, except
 `deleted`, which deletes the key of the revision before it."""
@@ -49,14 +49,29 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
+    def do_PUT(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.location.snapshots[self.path.removeprefix("/backups/")] = None
+        self.confirm()
+
+    def do_DELETE(self):
+        self.server.location.deletes.append(self.path.removeprefix("/backups/"))
+        self.confirm()
+
+    def confirm(self):
+        self.send_response(200)
+        self.send_header("ETag", '"0"')
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
 
 class AgedLocation:
     """A test may set `missing`, the revisions without a segment, `extra`, the names of more segments, and `knows_start_after`.
 
-    `empty` is a snapshot of revision 1."""
+    `empty` is a snapshot of revision 1. `deletes` has the names of all DELETE requests, which have no effect."""
 
     def __init__(self, address, empty, days):
-        self.empty, self.last = empty, days * PER_DAY
+        self.empty, self.last, self.deletes = empty, days * PER_DAY, []
         self.deleted, self.began = self.last - 6, int(time.time()) - 10 * self.last - 1
         self.missing, self.extra, self.knows_start_after, self.requests = set(), [], True, collections.Counter()
         self.snapshots = {f"etcd/etcd-{self.stamp(revision, 1)}-{revision}-{CLUSTER:016x}.db": revision for revision in range(1, self.last, PER_SNAPSHOT)}

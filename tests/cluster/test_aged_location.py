@@ -1,9 +1,11 @@
 """What a command reads from a backup location depends on its target, and not on the location's age."""
 import json
 
+import aged_location
 import pytest
-from aged_location import FOLDER, LOCATION, PER_SNAPSHOT, AgedLocation, empty_snapshot
+from aged_location import FOLDER, LOCATION, PER_DAY, PER_SNAPSHOT, AgedLocation, empty_snapshot
 from bed import Bed
+from bed.restore import Cluster, deploy_fixture  # noqa: F401
 
 
 @pytest.fixture(scope="module", name="aged")
@@ -45,6 +47,31 @@ def test_a_year_takes_as_many_requests_as_a_day(aged):
             requests[days, name] = location.requests.copy()
     for name in location.questions():
         assert all(requests[365, name][kind] <= 2 * requests[1, name][kind] for kind in ("LIST", "GET")), requests
+
+
+def test_the_check_of_a_year_takes_as_many_requests_as_that_of_a_day(aged):
+    requests = {}
+    for days in 1, 365:
+        location = aged(days)
+        assert json.loads(location.run("check-location", LOCATION, f"{aged_location.CLUSTER:x}").stdout)["revision"] == location.last
+        requests[days] = location.requests.total()
+    assert requests[365] <= requests[1] + 2, requests
+
+
+@pytest.mark.one_version
+def test_a_retention_of_a_year_lists_only_what_it_deletes(aged, bed, deploy, monkeypatch):
+    """The restore raises the cluster's revision above those of the backup."""
+    west = deploy(bed.set(1)).start()
+    assert west.kubectl.usher("restore", "--from", aged(1).empty, "--allow-older", "--yes").code == 0
+    cluster = int(Cluster.of(west.pods[0]).id, 16)
+    monkeypatch.setattr(aged_location, "CLUSTER", cluster)
+    monkeypatch.setattr(aged_location, "FOLDER", f"etcd/changes-{cluster:016x}/")
+    location = aged(366)
+    expired = list(location.snapshots)[:PER_DAY // PER_SNAPSHOT]
+    done = location.run("snapshot", LOCATION, f"--endpoints=http://{west.pods[0].client}", f"--snapshot-keep-for={365 * 24 - 3}h")
+    assert done.returncode == 0 and "warning" not in done.stdout + done.stderr, done
+    assert location.deletes == [*map(location.segment_name, range(2, PER_DAY + 1)), *expired]
+    assert location.requests["LIST"] < 20
 
 
 def test_an_old_target_lists_only_its_surroundings(aged):

@@ -56,3 +56,29 @@ def test_a_store_that_is_down_delays_the_exit_only_briefly(bed, s3):  # noqa: F8
     wait_until(lambda: pod.probe("/readyz")[0] != 200, "the agent has noticed")
     assert pod.sidecar.stop(35) == 0
     assert "may be only on the members' volumes" in (pod.folder / "sidecar.log").read_text()
+
+
+def test_an_interrupted_last_upload_leaves_a_usable_backup(bed, s3):  # noqa: F811
+    pod, = start(bed, secure_pods(bed, s3, 1))
+    saved = put(pod, "saved")
+    await_backup([pod], saved)
+    s3.refuse = UNAVAILABLE
+    write_many(bed, pod, 5200)  # more than one segment holds
+    last = put(pod, "last")
+    pod.etcd.signal(15)
+    pod.etcd.wait(45)
+    wait_until(lambda: not json.loads(pod.probe("/status?own")[1])["snapshots"]["changes"]["has_queue"], "the watch has given up its queue")
+
+    def store(handler):
+        handler.put(*handler.check())
+    s3.faults += [("^PUT .*/changes-", store), ("^PUT .*/changes-", lambda _: s3.stand_still())]
+    s3.refuse = None
+    pod.sidecar.signal(15)
+    wait_until(lambda: s3.stands, "the second segment is being uploaded")
+    pod.kill()
+    s3.go_on()
+    with restored(bed, write_out(bed, s3)) as address:
+        assert saved < int(call(address, "/v3/maintenance/status", {})["header"]["revision"]) < last
+    await_backup([pod.start_and_wait()], last)
+    with restored(bed, write_out(bed, s3, f"--to-revision={last}")) as address:
+        assert {"saved", "last"} <= read_keys(address)
