@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "usher/util/certificate.h"
+#include "usher/util/pem.h"
 
 enum { HOST_BYTES = 256, SERIAL_BITS = 127, DAY_S = 24 * 60 * 60, CLOCK_SKEW_S = 60 * 60 };
 enum { GO_MIN_CURVE_BITS = 224, GO_MIN_RSA_BITS = 1024 };
@@ -32,7 +33,7 @@ static X509 *read_certificate(const char *pem) { return certificate_parse(pem, s
 static bool read_pair(const struct pki_pair *pair, struct key_pair *out)
 {
     char no_passphrase[] = ""; /* or OpenSSL would prompt for one */
-    BIO *in = BIO_new_mem_buf(pair->key, -1);
+    BIO *in = pem_open(pair->key, strlen(pair->key));
 
     out->key = in != NULL ? PEM_read_bio_PrivateKey(in, NULL, NULL, no_passphrase) : NULL;
     BIO_free(in);
@@ -244,7 +245,7 @@ const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair
 
 static bool contains(const char *bundle, const X509 *wanted)
 {
-    BIO *in = BIO_new_mem_buf(bundle, -1);
+    BIO *in = pem_open(bundle, strlen(bundle));
     bool is_there = false;
     X509 *found;
 
@@ -300,7 +301,7 @@ static const char *ca_problem(X509 *ca)
 /* etcd parses every PEM block as a certificate, whatever its label. */
 const char *pki_bundle_problem(const char *bundle, const char *accepted, int *out_position)
 {
-    BIO *in = BIO_new_mem_buf(bundle, -1);
+    BIO *in = pem_open(bundle, strlen(bundle));
     const char *problem = NULL;
     char *label, *headers;
     unsigned char *der;

@@ -58,7 +58,7 @@ static int verify(X509_STORE_CTX *store, void *self)
     const SSL_CTX *context = ssl != NULL ? SSL_get_SSL_CTX(ssl) : NULL;
     uint64_t host = context != NULL ? (uintptr_t)SSL_CTX_get_app_data(context) : 0;
     struct server_certificate *out = entry_for(self, host);
-    int is_good = X509_verify_cert(store), error = X509_STORE_CTX_get_error(store);
+    int is_good = certificate_verify(store), error = X509_STORE_CTX_get_error(store);
 
     *out = (struct server_certificate){.host = host};
     out->times = certificate_chain_times(store);

@@ -5,6 +5,7 @@
 
 #include "usher/net/url.h"
 #include "usher/util/deadline.h"
+#include "usher/util/pem.h"
 #include "usher/util/text_file.h"
 
 enum { PEM_BYTES = 512 * 1024, ROTATION_MS = 10 * 1000 };
@@ -32,13 +33,20 @@ static bool read_file(const char *path, struct bounded_text *out)
     return !is_set(path) || text_file_read(path, PEM_BYTES, out, NULL) == TEXT_FILE_READ;
 }
 
+static void read_files(const struct http_tls *files, struct tls_copy *out)
+{
+    if (!read_file(files->ca_file, &out->ca) || !read_file(files->cert_file, &out->cert) ||
+        !read_file(files->key_file, &out->key))
+        clear_copy(out);
+    out->had_blank_lines = pem_drop_blank_lines(&out->ca);
+    out->had_blank_lines |= pem_drop_blank_lines(&out->cert);
+    out->had_blank_lines |= pem_drop_blank_lines(&out->key);
+}
+
 static void read_copy(struct tls_set *set)
 {
-    if (!set->files.keeps_previous)
-        return;
-    if (!read_file(set->files.ca_file, &set->now.ca) || !read_file(set->files.cert_file, &set->now.cert) ||
-        !read_file(set->files.key_file, &set->now.key))
-        clear_copy(&set->now);
+    if (set->files.keeps_previous)
+        read_files(&set->files, &set->now);
 }
 
 struct tls_set *tls_memory_set(struct tls_memory *memory, const struct http_request *request)
@@ -138,12 +146,8 @@ static bool use_previous(CURL *easy, const struct tls_set *set)
     return is_done;
 }
 
-bool tls_memory_use(CURL *easy, const struct tls_set *set, bool previous)
+static bool use_files(CURL *easy, const struct http_tls *files)
 {
-    const struct http_tls *files = &set->files;
-
-    if (previous)
-        return use_previous(easy, set);
     if (curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, (struct curl_blob *)NULL) != CURLE_OK ||
         curl_easy_setopt(easy, CURLOPT_SSLCERT_BLOB, (struct curl_blob *)NULL) != CURLE_OK ||
         curl_easy_setopt(easy, CURLOPT_SSLKEY_BLOB, (struct curl_blob *)NULL) != CURLE_OK)
@@ -154,6 +158,25 @@ bool tls_memory_use(CURL *easy, const struct tls_set *set, bool previous)
         return false;
     return !is_set(files->cert_file) || (curl_easy_setopt(easy, CURLOPT_SSLCERT, files->cert_file) == CURLE_OK &&
                                          curl_easy_setopt(easy, CURLOPT_SSLKEY, files->key_file) == CURLE_OK);
+}
+
+/* libcurl prefers a blob to a file. */
+bool tls_memory_use(CURL *easy, const struct tls_set *set, bool previous)
+{
+    struct tls_copy unkept = {0};
+    const struct tls_copy *copy = set->files.keeps_previous ? &set->now : &unkept;
+    bool is_done;
+
+    if (previous)
+        return use_previous(easy, set);
+    if (!set->files.keeps_previous)
+        read_files(&set->files, &unkept);
+    is_done = use_files(easy, &set->files) &&
+              (!copy->had_blank_lines ||
+               (set_blob(easy, CURLOPT_CAINFO_BLOB, &copy->ca) && set_blob(easy, CURLOPT_SSLCERT_BLOB, &copy->cert) &&
+                set_blob(easy, CURLOPT_SSLKEY_BLOB, &copy->key)));
+    clear_copy(&unkept);
+    return is_done;
 }
 
 void tls_memory_done(struct tls_memory *memory)

@@ -11,6 +11,7 @@ enum { TLS_SETS_MAX = 4 };
 
 struct tls_copy {
     struct bounded_text ca, cert, key;
+    bool had_blank_lines; /* which the copy lacks, and which may keep OpenSSL from reading the files */
     bool has_worked;
 };
 
