@@ -173,7 +173,8 @@ static bool waits_for_own(const struct poll_state *poll)
 {
     const struct probe *own = &poll->probes[0];
 
-    return poll->request->includes_own && (!own->is_settled || !own->has_status_reply);
+    return poll->request->includes_own && !poll->request->own_is_starting &&
+           (!own->is_settled || !own->has_status_reply);
 }
 
 /* Ends the poll early, because one linearizable read is enough for this request. */

@@ -388,6 +388,9 @@ void sidecar_poll(struct sidecar *sidecar)
 
     request.expects_removals =
         is_leave_pending || sidecar->iteration.state.removal_was_asked || sidecar->iteration.state.was_removed;
+    /* A new learner may never respond. missed_publish.c waits for it, and watches its database meanwhile. */
+    request.own_is_starting =
+        sidecar->iteration.membership == MEMBERSHIP_LEARNER && sidecar->iteration.own.port_accepts == TRI_NO;
     sidecar->poll.local_is_enough = false;
     read_state_file(usher);
     observe_add_address(&request, usher->settings->local_endpoint, true);

@@ -26,6 +26,8 @@ struct poll_request {
     bool first_linearizable_read_is_enough;
     /* Minimum grace period for the other endpoints, which may be distant; 0 = the default above. */
     int64_t others_grace_ms;
+    /* The local etcd's port was closed a moment ago, so it gets no more time than the others. */
+    bool own_is_starting;
     /* Take the member list only from this cluster (0 = any). Endpoints of other clusters still appear in the view. */
     struct cluster_id wanted;
     /* The first of `addresses` is the local etcd, and is polled too. It gets at least 500 ms, however fast the others
