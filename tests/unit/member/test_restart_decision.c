@@ -215,6 +215,10 @@ static void other_is_scaled_down_in_order(struct fixture *b)
 {
     other_is_scaled_down(b), in_order(b), b->facts.others[1] = (struct other_pod){.answer = API_FOUND, .ordinal = 1};
 }
+static void we_are_the_last_of_three_scaled_down(struct fixture *b)
+{
+    add(b), add(b), b->set.replicas = 2, b->leave.ordinal = 4, b->leave.cluster.ours.value = 0xa4;
+}
 static void fourth_is_scaled_down(struct fixture *b) { add(b); }
 static void refuses_at(struct fixture *b, const char *url)
 {
@@ -352,6 +356,8 @@ static const struct row {
      REASON_UNKNOWN, 0},
     {"OrderedReady: a scaled-down voter has stopped, and will be removed", fourth_is_scaled_down_in_order, RESTART_HOLD,
      REASON_RESTART_QUORUM, 0},
+    {"scaled-down members that stay do not hold each other", we_are_the_last_of_three_scaled_down, RESTART_GO,
+     REASON_UNKNOWN, 0},
     {"OrderedReady: a lower ordinal is recreated next", lower_is_gone_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"OrderedReady: a higher ordinal exists, but is down", higher_is_there_in_order, RESTART_HOLD,
      REASON_RESTART_QUORUM, 0},

@@ -49,13 +49,22 @@ static bool is_scaled_down(const struct restart_facts *facts, size_t index)
     return member_owner_is_scaled_down(&owners, &members_of(facts)->members[index], NULL);
 }
 
-/* With OrderedReady, the controller deletes a scaled-down pod that still runs only after ours is back. */
+static bool we_are_scaled_down(const struct restart_facts *facts)
+{
+    for (size_t i = 0; i < members_of(facts)->count; i++)
+        if (is_ours(facts, i))
+            return is_scaled_down(facts, i);
+    return false;
+}
+
+/* With OrderedReady, the controller deletes a scaled-down pod that still runs only after ours is back. If our own
+ * member is scaled down and stays in the cluster, so do the others, and the pods take turns as in any restart. */
 bool restart_member_is_leaving(const struct restart_facts *facts, size_t index)
 {
     const struct other_pod *pod = &facts->others[index];
     bool waits_for_us = is_ordered(facts) && pod->answer == API_FOUND && !pod->is_terminating && !pod->is_unread;
 
-    return !is_ours(facts, index) && is_scaled_down(facts, index) && !waits_for_us;
+    return is_scaled_down(facts, index) && !waits_for_us && !we_are_scaled_down(facts);
 }
 
 /* A terminating pod that goes first is about to stop. Any other may have been released before it saw our termination.
