@@ -11,6 +11,15 @@ struct hang_memory {
     int64_t metrics_at_ms;
 };
 
+/* Only a refused connection shows a closed port. An etcd that waits for a quorum listens without accepting, so
+ * connections time out once its backlog is full. */
+static enum tri port_accepts(const struct iteration *iteration)
+{
+    if (iteration->own.port_accepts == TRI_NO && iteration->usher->view.endpoints[0].reach != REACH_REFUSED)
+        return TRI_UNKNOWN;
+    return iteration->own.port_accepts;
+}
+
 /* etcd serves its metrics without a token, a quorum or its database, so also during a defragmentation. */
 static enum tri responds(struct hang_memory *memory, const struct iteration *iteration)
 {
@@ -19,7 +28,7 @@ static enum tri responds(struct hang_memory *memory, const struct iteration *ite
 
     if (iteration->own.answered)
         return TRI_YES;
-    if (!memory->watch.has_responded || iteration->own.port_accepts == TRI_NO ||
+    if (!memory->watch.has_responded || port_accepts(iteration) == TRI_NO ||
         !iteration_is_due(iteration, &memory->metrics_at_ms, METRICS_EVERY_MS))
         return TRI_UNKNOWN;
     usher->world->etcd.ask(usher->world->self, &query, 1, deadline_in_ms(METRICS_MS));
@@ -45,7 +54,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct hang_memory *memory = own;
     const struct settings *settings = iteration->usher->settings;
-    struct hang_facts facts = {.port_accepts = iteration->own.port_accepts,
+    struct hang_facts facts = {.port_accepts = port_accepts(iteration),
                                .must_not_run = iteration_forbids_etcd(iteration)};
 
     if (settings->restart_hung_after_ms == 0)
