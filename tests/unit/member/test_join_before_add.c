@@ -31,6 +31,11 @@ static void not_probed(struct bench *b) { memset(&b->facts.reachability, 0, size
 static void unchanged(struct bench *b) { (void)b; }
 
 static void proxy_applies(struct bench *b) { b->facts.proxied = (struct proxied_url){.variable = "HTTP_PROXY"}; }
+static void proxy_applies_after_removal(struct bench *b) { proxy_applies(b), b->facts.since_our_removal_ms = 60000; }
+static void proxy_applies_to_former_member(struct bench *b)
+{
+    proxy_applies(b), bench_recorded(b);
+}
 
 /* -- the volume -- */
 static void set_sizes(struct bench *b, int64_t free_mb, int64_t database_mb)
@@ -160,6 +165,8 @@ static const struct row rows[] = {
     {"the trial start of etcd is in progress", etcd_is_tried, REASON_ETCD_IS_TRIED, 0},
     {"the trial start of etcd succeeded", etcd_starts, REASON_ADD_LEARNER, 0},
     {"a proxy variable applies to a peer URL", proxy_applies, REASON_PEER_URL_PROXIED, 0},
+    {"a proxy variable, after we removed our lost member", proxy_applies_after_removal, REASON_ADD_LEARNER, 0},
+    {"a proxy variable, and our slot has had a member", proxy_applies_to_former_member, REASON_ADD_LEARNER, 0},
     {"a removal in this millisecond", removed_just_now, REASON_REMOVAL_SPACING, 0},
     {"a removal 1.1 s ago", removed_long_enough_ago, REASON_ADD_LEARNER, 0},
     {"the first member's name does not exist", first_name_is_unknown, REASON_NAME_UNKNOWN, BENCH_OURS + 1},
