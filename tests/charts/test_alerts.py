@@ -45,6 +45,7 @@ SITUATIONS = {  # name -> the metrics, and exactly the alerts that fire after an
     "two pods are gone": (everywhere(NO_QUORUM, [0]), ["EtcdUnavailable", "EtcdUsherNotReady"]),
     "a pod is ready without a quorum, under OrderedReady": (everywhere({QUORUM_READ: 0}, [0]), ["EtcdUnavailable"]),
     "one pod is not ready": (in_one_pod(NO_QUORUM), ["EtcdUsherNotReady"]),
+    "one pod has an outdated member list": (in_one_pod(NO_QUORUM | {"etcd_usher_voters": 5}), ["EtcdUsherNotReady"]),
     "a refusal": (in_one_pod({'etcd_usher_plan_state{state="refused"}': 1}), ["EtcdUsherRefused"]),
     "a wait": (in_one_pod({'etcd_usher_waiting{reason="voter-away"}': 1}), ["EtcdUsherWaiting"]),
     "a stalled learner": (in_one_pod({"etcd_usher_learner_stalled": 1}), ["EtcdUsherLearnerStalled"]),

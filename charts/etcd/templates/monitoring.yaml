@@ -86,8 +86,9 @@ spec:
           annotations:
             summary: 'Prometheus cannot scrape the agent in {{ "{{ $labels.pod }}" }}. Its etcd may still run, but a pod without its agent is not ready.'
             runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdUsherDown") }}
+        # A pod without a quorum may have an outdated member list.
         - alert: EtcdVoterDown
-          expr: max(etcd_usher_voters{ {{- $of -}} }) - max(etcd_usher_healthy_voters{ {{- $of -}} }) > 0
+          expr: min(etcd_usher_voters{ {{- $of -}} } - etcd_usher_healthy_voters{ {{- $of -}} } and ignoring (check) etcd_usher_ready_check{check="quorum-read",{{ $of }}} == 1) > 0
           for: 15m
           labels: {severity: warning}
           annotations:
