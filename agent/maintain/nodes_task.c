@@ -36,8 +36,8 @@ static void ask_agents(struct member_nodes *out, const struct iteration *iterati
             !set_record_has_id(&usher->record, member->id))
             continue;
         reports[out->count] = (struct agent_report){0};
-        queries[out->count] =
-            (struct member_query){.agent = {member->id, member->client_urls.url[0], &reports[out->count], NULL}};
+        queries[out->count] = (struct member_query){
+            .agent = {.member = member->id, .url = member->client_urls.url[0], .report = &reports[out->count]}};
         out->of[out->count++].id = member->id;
     }
     if (out->count > 0)

@@ -255,8 +255,8 @@ void survey_agent(const struct world *world, const struct member_list *list, str
         const struct url_list *urls = member_is_started(member) ? &member->client_urls : &member->peer_urls;
         out[i] = (struct agent_report){0};
         if (!member_id_is_known(only) || member_id_equals(member->id, only))
-            queries[count++] =
-                (struct member_query){.agent = {member->id, urls->count > 0 ? urls->url[0] : "", &out[i], NULL}};
+            queries[count++] = (struct member_query){
+                .agent = {.member = member->id, .url = urls->count > 0 ? urls->url[0] : "", .report = &out[i]}};
     }
     if (count > 0)
         world->etcd.ask(world->self, queries, count, deadline);

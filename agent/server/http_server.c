@@ -141,7 +141,7 @@ static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Conne
 }
 
 /* Exposes only the number of connections, not their addresses: this endpoint is unauthenticated. */
-static void read_status(struct http_server *server)
+static void read_status_with_clients(struct http_server *server)
 {
     (void)status_board_read(server->parts.board, &server->status);
     net_clients_refresh(&server->connected, "/proc/net", &server->status.ports, monotonic_ms());
@@ -157,7 +157,11 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
         status_board_request_round(server->parts.board);
     if (has_argument(connection, "reread"))
         status_board_prompt(server->parts.board);
-    read_status(server);
+    /* The kernel walks all its sockets for the count, which takes as long as several idle iterations. */
+    if (has_argument(connection, "uncounted"))
+        (void)status_board_read(server->parts.board, &server->status);
+    else
+        read_status_with_clients(server);
     bool is_complete = status_json_write(&server->status, server->parts.version, monotonic_ms(), true, &text, NULL);
     return send_text(connection, is_complete, &text, CONTENT_JSON);
 }
@@ -165,7 +169,7 @@ static enum MHD_Result answer_status(struct http_server *server, struct MHD_Conn
 static enum MHD_Result answer_metrics(struct http_server *server, struct MHD_Connection *connection)
 {
     struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
-    read_status(server);
+    read_status_with_clients(server);
     json_t *status =
         status_json_new_for_metrics(&server->status, &server->counters, server->parts.version, monotonic_ms());
     bool is_complete = status && metrics_text_write(status, &text);
@@ -195,7 +199,7 @@ static enum MHD_Result answer_page(struct http_server *server, struct MHD_Connec
 {
     struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
     status_board_request_round(server->parts.board);
-    read_status(server);
+    read_status_with_clients(server);
     json_t *status = status_json_new(&server->status, server->parts.version, monotonic_ms());
     bool is_complete = status && page_html_write(status, &text);
     json_decref(status);

@@ -49,8 +49,10 @@ static void add_member(struct round *round, const struct settings *settings, con
     member->urls[0] = is_own ? settings->local_endpoint : row->client_url;
     member->url_count = member->urls[0][0] != '\0' ? 1 : 0;
     if (!is_own) /* a joining member has no client URL yet, but its peer URL leads to the same pod */
-        member->agent = (struct agent_query){row->id, row->is_started ? row->client_url : row->peer_url,
-                                             &round->agents[index], NULL};
+        member->agent = (struct agent_query){.member = row->id,
+                                             .url = row->is_started ? row->client_url : row->peer_url,
+                                             .report = &round->agents[index],
+                                             .counts_clients = true};
     if (row->is_leader)
         round->survey.leader = row->id;
 }

@@ -67,7 +67,7 @@ static void on_http_reply(void *self, struct http_batch *batch, void *tag, const
 /* Tries three ports: this agent's port, which other agents normally use too; the default port, in case --listen is
  * being changed one machine at a time; and the port that a container port mapping would give. */
 static void request_status(struct http_batch *batch, const char *member_url, const struct settings *settings,
-                           bool rereads, void *tag)
+                           const char *arguments, void *tag)
 {
     const unsigned long ports[] = {url_port(settings->listen), DEFAULT_PORT, mapped_agent_port(member_url, settings)};
     char url[HTTP_URL_BYTES];
@@ -75,7 +75,7 @@ static void request_status(struct http_batch *batch, const char *member_url, con
 
     for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++)
         if ((i == 0 || ports[i] != ports[0]) && ports[i] <= UINT16_MAX && etcd_agent_url(member_url, ports[i], url)) {
-            text_append(url, sizeof url, "", "%s", rereads ? "&reread" : "");
+            text_append(url, sizeof url, "", "%s", arguments);
             http_batch_add(batch, &request);
         }
 }
@@ -89,14 +89,15 @@ static bool query_agents(struct etcd_client *client, const char *const *urls, si
     if (!http_batch_begin(client->http, deadline, on_http_reply, &query, &batch, NULL))
         return false;
     for (size_t i = 0; i < count; i++)
-        request_status(batch, urls[i], client->settings, query.rereads, (void *)(uintptr_t)i);
+        request_status(batch, urls[i], client->settings, query.rereads ? "&reread" : "", (void *)(uintptr_t)i);
     (void)http_batch_run(batch, false);
     return true;
 }
 
-void etcd_agent_request(const struct etcd_client *client, struct http_batch *batch, const char *member_url, void *tag)
+void etcd_agent_request(const struct etcd_client *client, struct http_batch *batch, const struct agent_query *query,
+                        void *tag)
 {
-    request_status(batch, member_url, client->settings, false, tag);
+    request_status(batch, query->url, client->settings, query->counts_clients ? "" : "&uncounted", tag);
 }
 
 /* Returns 0 for a value that is missing or absurd. */

@@ -153,7 +153,7 @@ static void run_round(struct round *round, size_t count, bool is_repeated, struc
         if (member_id_is_known(query->about))
             send_request(round, batch, i, REQUEST_PEER_METRICS);
         if (query->agent.report != NULL)
-            etcd_agent_request(round->client, batch, query->agent.url, tag_of(i, REQUEST_AGENT));
+            etcd_agent_request(round->client, batch, &query->agent, tag_of(i, REQUEST_AGENT));
         is_for_display |= query->source == STATUS_FROM_METRICS;
     }
     (void)http_batch_run(batch, is_for_display); /* a decision needs its answers, even while the agent is stopping */

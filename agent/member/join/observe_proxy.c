@@ -55,8 +55,10 @@ static void find_theirs(const struct usher *usher, struct proxied_url *out)
         if (member->client_urls.count == 0)
             continue;
         reports[count] = (struct agent_report){0};
-        queries[count] = (struct member_query){
-            .agent = {member->id, member->client_urls.url[0], &reports[count], &usher->settings->join.peer_urls}};
+        queries[count] = (struct member_query){.agent = {.member = member->id,
+                                                         .url = member->client_urls.url[0],
+                                                         .report = &reports[count],
+                                                         .dialed = &usher->settings->join.peer_urls}};
         count++;
     }
     if (count > 0)

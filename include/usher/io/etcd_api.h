@@ -69,6 +69,7 @@ struct agent_query {
     const char *url;               /* one of that member's URLs; its agent runs on the same host */
     struct agent_report *report;   /* zeroed by the caller; NULL = do not ask */
     const struct url_list *dialed; /* the peer URLs for the report's `proxied`; NULL = none */
+    bool counts_clients;           /* for the report's `connections`, which cost that agent milliseconds of CPU */
 };
 
 /* Questions to one etcd, or to one agent. The results must be zeroed on entry. */

@@ -422,6 +422,9 @@ static void metrics_pass_promtool(void **state)
     http_get(bench, "/status",
              &reply); /* a name from etcd that is not UTF-8 affects one value, not the whole response */
     assert_reply("/status", 200, JSON, "\\n-?7\"");
+    assert_null(strstr(reply.body, "\"clients\": null"));
+    http_get(bench, "/status?own&uncounted", &reply);
+    assert_non_null(strstr(reply.body, "\"clients\": null"));
     free(full);
 }
 

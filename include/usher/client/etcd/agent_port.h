@@ -10,7 +10,8 @@
 bool etcd_agent_url(const char *member_url, unsigned long port, char out_url[HTTP_URL_BYTES]);
 
 /* For etcd_client_ask(): adds the requests to the agent on the host of `member_url`, and takes each reply. */
-void etcd_agent_request(const struct etcd_client *client, struct http_batch *batch, const char *member_url, void *tag);
+void etcd_agent_request(const struct etcd_client *client, struct http_batch *batch, const struct agent_query *query,
+                        void *tag);
 void etcd_agent_take_reply(const struct agent_query *query, const struct http_reply *reply);
 
 /* These implement struct agents_api. They take any agent on that host, and return the IDs that it reports. */
