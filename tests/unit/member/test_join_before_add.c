@@ -32,10 +32,7 @@ static void unchanged(struct bench *b) { (void)b; }
 
 static void proxy_applies(struct bench *b) { b->facts.proxied = (struct proxied_url){.variable = "HTTP_PROXY"}; }
 static void proxy_applies_after_removal(struct bench *b) { proxy_applies(b), b->facts.since_our_removal_ms = 60000; }
-static void proxy_applies_to_former_member(struct bench *b)
-{
-    proxy_applies(b), bench_recorded(b);
-}
+static void proxy_applies_to_former_member(struct bench *b) { proxy_applies(b), bench_recorded(b); }
 
 /* -- the volume -- */
 static void set_sizes(struct bench *b, int64_t free_mb, int64_t database_mb)
