@@ -255,9 +255,9 @@ priorityClassName: ""
 nodeSelector: {}
 # Tolerations of the pods
 tolerations: []
-# required: no two pods share a node, and a pod without a free node stays Pending. preferred: they may. auto: `helm install` requires it,
-# `helm upgrade` keeps the current rule, and Argo CD and `helm template` prefer it. Your own `podAntiAffinity` or `topologySpreadConstraints`
-# replace all but `required`
+# required: no two pods share a node, and a pod without a free node stays Pending (Kubernetes 1.27 or later). preferred: they may.
+# auto: `helm install` requires it, `helm upgrade` keeps the current rule, and Argo CD and `helm template` prefer it. Your own
+# `podAntiAffinity` or `topologySpreadConstraints` replace all but `required`
 separateNodes: preferred
 # Affinity of the pods
 affinity: {}

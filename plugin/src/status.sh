@@ -70,7 +70,7 @@ missing_nodes() { # LINES of status_pods
     pod=$(grep -m 1 /Pending/ <<<"$1" | cut -d/ -f2)
     [ -n "$pod" ] || return 0
     case $(kubectl_target get pod "$pod" --request-timeout=10s -o 'jsonpath={.status.conditions[?(@.type=="PodScheduled")].message}' 2>/dev/null) in
-        *anti-affinity*) printf %s ". $pod is Pending, and may not share a node with another member. Add or uncordon a node. To let members share one,
+        *"topology spread constraints"*) printf %s ". $pod is Pending, and may not share a node with another member. Add or uncordon a node. To let members share one,
 upgrade the chart with separateNodes=preferred, and delete the Pending pods" ;;
     esac
 }

@@ -7,7 +7,6 @@ import charts
 from test_api_server import helm, namespace  # noqa: F401 (namespace is a fixture)
 
 PRODUCTION = ("-f", f"{charts.CHART}/values-production.yaml")
-REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 BACKUPS = "snapshots.to=s3://backups/etcd,snapshots.every=6h,snapshots.s3.secretName=s3"
 
 
@@ -46,6 +45,10 @@ def uses_hook(pod):
     return list(charts.containers_of(pod)) == ["usher", "etcd"] and "postStart" in pod["initContainers"][0]["lifecycle"]
 
 
+def required_spread(pod):
+    return [rule["topologyKey"] for rule in pod["topologySpreadConstraints"] if rule["whenUnsatisfiable"] == "DoNotSchedule"]
+
+
 def hung_limit(pod):
     """What restarts a hung etcd: the agent's setting, and whether the kubelet has a probe."""
     containers = charts.containers_of(pod)
@@ -54,7 +57,7 @@ def hung_limit(pod):
 
 def test_a_new_release_gets_the_hook_and_keeps_it(release):
     pod = release.install()
-    assert uses_hook(pod) and hung_limit(pod) == ("180s", False) and REQUIRED not in pod["affinity"]["podAntiAffinity"]
+    assert uses_hook(pod) and hung_limit(pod) == ("180s", False) and not required_spread(pod)
     assert release.upgrade() == pod
     assert not uses_hook(release.upgrade("--set", "usher.installBy=container"))
     assert not uses_hook(release.upgrade("--reset-values"))
@@ -62,11 +65,11 @@ def test_a_new_release_gets_the_hook_and_keeps_it(release):
 
 def test_a_new_production_release_needs_separate_nodes_until_it_is_told_otherwise(release):
     pod = release.install(*PRODUCTION)
-    assert pod["affinity"]["podAntiAffinity"][REQUIRED][0]["topologyKey"] == "kubernetes.io/hostname"
+    assert required_spread(pod) == ["kubernetes.io/hostname"]
     assert "separateNodes=preferred" in helm(release.api, "get", "notes", "etcd", "-n", release.space)
     assert release.upgrade(*PRODUCTION) == pod
-    assert REQUIRED not in release.upgrade(*PRODUCTION, "--set", "separateNodes=preferred")["affinity"]["podAntiAffinity"]
-    assert REQUIRED not in release.upgrade(*PRODUCTION)["affinity"]["podAntiAffinity"]
+    assert not required_spread(release.upgrade(*PRODUCTION, "--set", "separateNodes=preferred"))
+    assert not required_spread(release.upgrade(*PRODUCTION))
 
 
 def test_a_reinstalled_cluster_is_not_new(release):
@@ -74,7 +77,7 @@ def test_a_reinstalled_cluster_is_not_new(release):
     release.api.kubectl("-n", release.space, "patch", "configmap", "etcd-usher", "--type=merge", "-p", '{"data":{"cluster-id":"c1"}}')
     helm(release.api, "uninstall", "etcd", "-n", release.space)
     release.api.wait(lambda: not release.api.items("pods", release.space, "app.kubernetes.io/component=etcd"), "the pods are gone", 60)
-    assert REQUIRED not in release.install(*PRODUCTION)["affinity"]["podAntiAffinity"]
+    assert not required_spread(release.install(*PRODUCTION))
 
 
 @pytest.mark.parametrize("values", [(), PRODUCTION], ids=["defaults", "production"])
@@ -88,7 +91,7 @@ def test_an_upgrade_changes_the_pods_only_together_with_the_agent(release, value
     newer = release.upgrade(*values, "--set", "usher.image.tag=newer")
 
     assert hung_limit(newer) == ("180s", False)
-    assert uses_hook(newer) == uses_hook(pod) and newer["affinity"] == pod["affinity"]
+    assert uses_hook(newer) == uses_hook(pod) and newer["affinity"] == pod["affinity"] and not required_spread(newer)
 
 
 @pytest.mark.parametrize("commit, known, unknown", [
@@ -115,7 +118,21 @@ def test_the_values_of_the_liveness_probe_configure_the_agent(values, expected):
     assert hung_limit(charts.pod_of(charts.objects("--set", values))) == (expected, False)
 
 
-def test_required_separation_keeps_the_users_own_terms():
-    own = '{"podAntiAffinity":{"%s":[{"topologyKey":"rack"}]}}' % REQUIRED
-    terms = charts.pod_of(charts.objects("--set", "separateNodes=required", "--set-json", f"affinity={own}"))["affinity"]["podAntiAffinity"][REQUIRED]
-    assert [term["topologyKey"] for term in terms] == ["rack", "kubernetes.io/hostname"]
+def test_required_separation_keeps_the_users_own_constraints():
+    own = '[{"maxSkew":1,"topologyKey":"rack","whenUnsatisfiable":"DoNotSchedule"}]'
+    pod = charts.pod_of(charts.objects("--set", "separateNodes=required", "--set-json", f"topologySpreadConstraints={own}"))
+    assert required_spread(pod) == ["kubernetes.io/hostname", "rack"]
+
+
+def test_an_earlier_default_tag_keeps_the_probe_without_lookup():
+    assert hung_limit(charts.pod_of(charts.objects("--set", "usher.image.tag=0.1.0"))) == (None, True)
+
+
+@pytest.mark.parametrize("is_orphaned", [False, True], ids=["check skipped", "StatefulSet deleted"])
+def test_an_older_agent_with_its_own_tag_keeps_the_probe(release, is_orphaned):
+    pod = release.install("--set", "usher.image.tag=ours", chart=release.chart_of("efef1dad"))
+    if is_orphaned:
+        release.api.wait(lambda: release.api.items("pods", release.space, "app.kubernetes.io/component=etcd"), "the pods exist", 60)
+        release.api.kubectl("-n", release.space, "delete", "statefulset", "etcd", "--cascade=orphan")
+    assert release.upgrade("--reuse-values", "--set", f"checkUpgrade={str(is_orphaned).lower()}") == pod
+    assert release.upgrade("--reuse-values", "--set", "checkUpgrade=true") == pod

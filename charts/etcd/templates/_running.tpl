@@ -11,33 +11,35 @@ Without `lookup` (Argo CD, `helm template`), a release is not known to be new. *
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .) | default dict }}
 {{- $facts := dict "isNew" (and (not $spec) (not (empty (include "etcd.seesCluster" .)))) "image" ($agent.image | default "") }}
 {{- $_ := set $facts "usesHook" (hasKey ($agent.lifecycle | default dict) "postStart") }}
-{{- $_ = set $facts "separatesNodes" (not (empty (dig "affinity" "podAntiAffinity" "requiredDuringSchedulingIgnoredDuringExecution" list $pod))) }}
-{{- $_ = set $facts "agentLevel" (include "etcd.recordedAgentLevel" $live | atoi) }}
+{{- $_ = set $facts "separatesNodes" (contains (printf "\"minDomains\":%s" (include "etcd.minDomains" .)) $spec) }}
+{{- $_ = set $facts "agentLevel" (include "etcd.recordedAgentLevel" (list $live $spec) | atoi) }}
 {{- $_ = set . "EtcdRunning" (toJson $facts) }}
 {{- end }}
 {{- .EtcdRunning }}
 {{- end }}
 
-{{- /* An image's tag says nothing reliable about its agent. So the StatefulSet records the level of the chart with which the image was last
+{{- /* An image's tag says little about its agent. So the StatefulSet records the level of the chart with which the image was last
 changed. 1: chart 0.1.0. 2: snapshots.changes, auth.users and the hook. 3: --restart-hung-after, snapshots.at and snapshots.keepFor.
 A value that needs a newer agent raises the level, and gets a row in "etcd.agentProblems". */}}
 {{- define "etcd.chartLevel" }}3{{ end }}
 
-{{- /* Takes the live StatefulSet. */}}
+{{- /* Takes the live StatefulSet and the running pod spec. Orphaned pods have only the second. */}}
 {{- define "etcd.recordedAgentLevel" -}}
-{{- if not . }}{{ include "etcd.chartLevel" . }}
-{{- else }}
+{{- with first . }}
 {{- $byChart := ternary "1" "2" (hasPrefix "etcd-0.1." (dig "metadata" "labels" "helm.sh/chart" "" .)) }}
 {{- dig "metadata" "annotations" "etcd-usher.io/agent-level" $byChart . }}
+{{- else }}{{ ternary "3" "2" (contains "USHER_RESTART_HUNG_AFTER" (last .)) }}
 {{- end }}
 {{- end }}
 
-{{- /* The level of the agent that the pods will run. Only the image's name and version are compared, because a mirror has the same agent. */}}
+{{- /* The level of the agent that the pods will run. Only the image's name and version are compared, because a mirror has the same agent.
+The default tag of chart 0.1.0 is known without `lookup`. */}}
 {{- define "etcd.agentLevel" -}}
 {{- $running := include "etcd.running" . | fromJson }}
 {{- $image := .Values.usher.image }}
-{{- $wanted := print (base $image.repository) (ternary (print ":" $image.tag) (print "@" $image.digest) (empty $image.digest)) }}
-{{- if and (eq (base $running.image) $wanted) (ne (toString .Values.checkUpgrade) "false") }}{{ $running.agentLevel }}
+{{- $version := ternary (print ":" $image.tag) (print "@" $image.digest) (empty $image.digest) }}
+{{- if eq $version ":0.1.0" }}1
+{{- else if eq (base $running.image) (print (base $image.repository) $version) }}{{ $running.agentLevel }}
 {{- else }}{{ include "etcd.chartLevel" . }}{{ end }}
 {{- end }}
 
@@ -48,7 +50,7 @@ A value that needs a newer agent raises the level, and gets a row in "etcd.agent
 {{- define "etcd.runningSettings" -}}
 {{- $running := include "etcd.running" . | fromJson }}
 {{- $probe := .Values.livenessProbe -}}
-installBy: {{ ternary "hook" "container" (or $running.isNew $running.usesHook) }}
+installBy: {{ ternary "hook" "container" (or $running.usesHook (and $running.isNew (ne (include "etcd.agentLevel" .) "1"))) }}
 {{- if include "etcd.agentLacksWatchdog" . }}
 restartHungAfter: "off"
 readinessProbe: {periodSeconds: 2, failureThreshold: 3}
@@ -67,20 +69,29 @@ restartHungAfter: {{ ternary (printf "%ds" (add 60 (mul $probe.periodSeconds $pr
 {{- end }}
 {{- end }}
 
-{{- /* The pods' affinity, as YAML. */}}
-{{- define "etcd.affinity" -}}
-{{- $affinity := tpl (toYaml (.Values.affinity | default dict)) . | fromYaml }}
-{{- with $affinity.Error }}
-{{- fail (printf "affinity is not valid YAML once its templates are rendered: %s" .) }}
-{{- end }}
-{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "etcd.selector" . | fromYaml)) }}
+{{- /* With fewer nodes than this, the scheduler assumes an empty one. So a skew of 1 allows one pod on each node. */}}
+{{- define "etcd.minDomains" }}101{{ end }}
+
+{{- /* The pods' topology constraints, as YAML. A required anti-affinity is no alternative: that of the running pods would also repel a
+pod that no longer has it, so a Pending pod could start only after a running one was deleted. */}}
+{{- define "etcd.topologyConstraints" -}}
 {{- if include "etcd.separatesNodes" . }}
-{{- $anti := $affinity.podAntiAffinity | default dict }}
-{{- $required := append ($anti.requiredDuringSchedulingIgnoredDuringExecution | default list) $term }}
-{{- $_ := set $affinity "podAntiAffinity" (set $anti "requiredDuringSchedulingIgnoredDuringExecution" $required) }}
-{{- else if not (or .Values.topologySpreadConstraints (hasKey $affinity "podAntiAffinity")) }}
-{{- /* The scheduler applies neither of the default topology constraints to a node without a zone label. */}}
-{{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term))) }}
+- maxSkew: 1
+  minDomains: {{ include "etcd.minDomains" . }}
+  topologyKey: kubernetes.io/hostname
+  whenUnsatisfiable: DoNotSchedule
+  labelSelector:
+    matchLabels: {{- include "etcd.selector" . | nindent 6 }}
 {{- end }}
-{{- with $affinity }}{{ toYaml . }}{{ end }}
+{{- with .Values.topologySpreadConstraints }}
+{{ tpl (toYaml .) $ }}
+{{- else }}
+{{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+- maxSkew: 1
+  topologyKey: {{ . }}
+  whenUnsatisfiable: ScheduleAnyway
+  labelSelector:
+    matchLabels: {{- include "etcd.selector" $ | nindent 6 }}
+{{- end }}
+{{- end }}
 {{- end }}

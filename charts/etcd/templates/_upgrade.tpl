@@ -159,7 +159,7 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- if and (lt $level (first .)) (index . 2) (not (contains (last .) $running)) }}{{ $unknown = append $unknown (index . 1) }}{{ end }}
 {{- end }}
 {{- with $unknown }}
-{{ printf "the agent's image %s was installed with an older chart, and lacks %s. Set usher.image.tag to the agent of this chart in the same upgrade (docs/upgrades.md, \"Upgrade etcd-usher and the chart\")" (include "etcd-usher.image" $root) (join ", " .) }}
+{{ printf "the agent's image %s was installed with an older chart, and lacks %s. Give this chart's agent a new tag, and set usher.image.tag in the same upgrade (docs/upgrades.md, \"Upgrade etcd-usher and the chart\")" (include "etcd-usher.image" $root) (join ", " .) }}
 {{- end }}
 {{- end }}
 

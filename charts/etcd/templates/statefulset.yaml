@@ -74,21 +74,19 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with include "etcd.affinity" . }}
-      affinity: {{- . | nindent 8 }}
+      {{- $affinity := tpl (toYaml (.Values.affinity | default dict)) . | fromYaml }}
+      {{- with $affinity.Error }}
+      {{- fail (printf "affinity is not valid YAML once its templates are rendered: %s" .) }}
       {{- end }}
-      topologySpreadConstraints:
-        {{- if .Values.topologySpreadConstraints }}
-        {{- tpl (toYaml .Values.topologySpreadConstraints) . | nindent 8 }}
-        {{- else }}
-        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-        - maxSkew: 1
-          topologyKey: {{ . }}
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{- include "etcd.selector" $ | nindent 14 }}
-        {{- end }}
-        {{- end }}
+      {{- if not (or .Values.topologySpreadConstraints (hasKey $affinity "podAntiAffinity")) }}
+      {{- /* The scheduler applies neither of the default constraints below to a node without a zone label. */}}
+      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "etcd.selector" . | fromYaml)) }}
+      {{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term))) }}
+      {{- end }}
+      {{- with $affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      topologySpreadConstraints: {{- include "etcd.topologyConstraints" . | trim | nindent 8 }}
       {{- with .Values.hostAliases }}
       hostAliases: {{- toYaml . | nindent 8 }}
       {{- end }}
