@@ -37,15 +37,15 @@ class Lab:
     """A cluster: one control machine and some nodes. `domain` is its DNS domain (give two that get linked different ones); `node_grace_s`
     is how long a silent node counts as alive (8: quick to notice, but a busy machine may lose a living node). Its addresses follow from its
     index: the first free one from `first_index` on; they are of IPv4, or of IPv6 alone (`family` 6). `kubernetes` is the release to run, such as
-    "1.27.16". It defaults to $USHER_KUBERNETES, and then to that of tests/tools/build-lab."""
+    "1.27.16". It defaults to $USHER_KUBERNETES, and then to that of tests/tools/build-lab. `node_flags` are passed to every kubelet and kube-proxy."""
 
-    def __init__(self, domain="cluster.local", node_grace_s=40, apiserver_flags=(), first_index=0, family=4, kubernetes=None):
+    def __init__(self, domain="cluster.local", node_grace_s=40, apiserver_flags=(), first_index=0, family=4, kubernetes=None, node_flags=()):
         self.kubernetes = kubernetes or os.environ.get("USHER_KUBERNETES") or DEFAULT_KUBERNETES
         if not re.fullmatch(r"1\.\d+\.\d+", self.kubernetes):
             raise ValueError(f"the Kubernetes release must have the form 1.MINOR.PATCH, but is {self.kubernetes!r}")
         self.minor = int(self.kubernetes.split(".")[1])
         self.domain, self.node_grace_s, self.apiserver_flags = domain, node_grace_s, list(apiserver_flags)
-        self.first_index, self.family = first_index, family
+        self.first_index, self.family, self.node_flags = first_index, family, list(node_flags)
         self.pause_name = "usher-lab-pause:1"
         self.index = self.folder = self.control = self.pki = None
         self.is_up = False  # only then its addresses lead here, and not to whatever network this machine is in
@@ -166,10 +166,10 @@ class Lab:
         for image in self.images:
             self._import(node, image)
         self._start_kubelet(node)
-        node.start("proxy", self.kubernetes_bin / "kube-proxy", *config.proxy(self, node))
+        node.start("proxy", self.kubernetes_bin / "kube-proxy", *config.proxy(self, node), *self.node_flags)
 
     def _start_kubelet(self, node):
-        node.start("kubelet", self.kubernetes_bin / "kubelet", *config.kubelet(self, node))
+        node.start("kubelet", self.kubernetes_bin / "kubelet", *config.kubelet(self, node), *self.node_flags)
 
     def down(self):
         """Ends all that up() started, and nothing else. Safe to call at any time, and again."""
