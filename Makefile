@@ -93,7 +93,7 @@ WIRE_TESTS := $(call programs_of,$(WIRE_SOURCES))
 TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(STUB_SOURCES) $(FUZZ_SOURCES) tests/tools/sample_metrics.c)
 
 .PHONY: help all plugin reference install uninstall deb packages deps tools s3-server cluster-tools image demo test check check-extended lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
-	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench clean test-programs unit-programs c-tests print-flags \
+	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench race clean test-programs unit-programs c-tests print-flags \
 	print-test-flags print-test-programs can-build FORCE
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -404,6 +404,15 @@ bench: ## compare speed and memory with alternative tools
 	@tests/tools/deps build demo test bench static
 	@$(MAKE) all
 	@$(PYTHON) tests/bench/run.py $(BENCH)
+
+RACE = $(PYTHON) -B tests/race/race.py --etcd-io=$(call quoted,$(ETCD_IO)) --cozystack=$(call quoted,$(COZYSTACK)) --rounds=$(call quoted,$(ROUNDS)) \
+	--repeat=$(call quoted,$(REPEAT)) --rows=$(call quoted,$(ROWS)) --values=$(call quoted,$(VALUES)) --results=$(call quoted,$(RESULTS))
+race: ## time the chart on pods, beside the operators in ETCD_IO=DIR and COZYSTACK=DIR (tests/race/README.md)
+	@$(RACE) --check
+	@tests/tools/deps build test kube
+	@tests/kube/can-run
+	@$(MAKE) all
+	@$(RACE)
 
 ##@ Lint and analysis
 lint: ## compilers with -Werror, static analyzers, purity of the rules, layering, hardening, spelling
