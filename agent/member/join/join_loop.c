@@ -138,6 +138,17 @@ static bool settle_call(struct usher *usher, enum apply_result result, const str
     return result != APPLY_FAILED;
 }
 
+/* Pods that are created together wait for each other's agents and for their turn. Most of those waits are short. */
+static int64_t next_poll_ms(const struct usher *usher, const struct join_decision *decision)
+{
+    enum { SHORT_WAIT_MS = 2000, SHORT_POLL_MS = 75 };
+    bool may_be_short = decision->reason == REASON_LEARNER_BEFORE_US || decision->reason == REASON_SILENT_ENDPOINTS;
+
+    return may_be_short && world_now_ms(usher->world) - usher->progress.waiting_since_ms < SHORT_WAIT_MS
+               ? SHORT_POLL_MS
+               : decision->again_in_ms;
+}
+
 bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, struct usher_error *err)
 {
     struct join_iteration iteration = {0};
@@ -172,7 +183,7 @@ bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, s
         (decision->action == JOIN_START || decision->action == JOIN_START_JOINING ||
          decision->action == JOIN_BOOTSTRAP || decision->action == JOIN_KEEP || decision->action == JOIN_HOLD_REMOVED);
     if (is_wait)
-        iteration.again_in_ms = decision->again_in_ms;
+        iteration.again_in_ms = next_poll_ms(usher, decision);
     *out_iteration = iteration;
     return true;
 }
