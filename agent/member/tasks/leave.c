@@ -578,6 +578,7 @@ static struct restart_decision decide_restart(struct leaving *leaving, const str
     const struct world *world = iteration->usher->world;
     int64_t now_ms = iteration_now_ms(iteration);
 
+    restart->asked_for_ms = now_ms - iteration->leaving_since_ms;
     restart->without_quorum_ms = iteration->quorum_read_at_ms < 0 ? -1 : now_ms - iteration->quorum_read_at_ms;
     restart->has_api = world->has_kubernetes && !leaving_is_forbidden(leaving);
     restart->would_not_rejoin = restart->has_api && would_not_rejoin(&leaving->restart, iteration);
@@ -638,7 +639,7 @@ static bool holds(struct leaving *leaving, const struct iteration *iteration, st
     case RESTART_HOLD:
         if (decision.reason != REASON_UNKNOWN)
             report_hold(leaving, iteration, restart, &decision);
-        world->clock.wait(world->self, deadline_in_ms(POLL_AGAIN_MS));
+        world->clock.wait(world->self, deadline_in_ms(decision.ends_in_ms > 0 ? decision.ends_in_ms : POLL_AGAIN_MS));
         return true;
     case RESTART_MOVE_LEADER:
         iteration_report(iteration, "move-leader", decision.reason, NULL);

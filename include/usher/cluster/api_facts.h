@@ -46,6 +46,7 @@ struct stateful_set_facts {
     int64_t ready;           /* status.readyReplicas; -1 = not known */
     /* podManagementPolicy OrderedReady: a pod is created once lower ordinals are ready. False = Parallel or unknown. */
     bool is_ordered;
+    bool is_rolling;   /* some pods have the current template, but not all. False if unknown */
     bool is_forbidden; /* this field and the next: as in struct pod_facts */
     int64_t again_in_ms;
 };

@@ -219,6 +219,8 @@ static void we_are_the_last_of_three_scaled_down(struct fixture *b)
 {
     add(b), add(b), b->set.replicas = 2, b->leave.ordinal = 4, b->leave.cluster.ours.value = 0xa4;
 }
+static void rolls(struct fixture *b) { b->set.is_rolling = true, b->facts.asked_for_ms = 999; }
+static void has_rolled_for_a_second(struct fixture *b) { rolls(b), b->facts.asked_for_ms = 1000; }
 static void fourth_is_scaled_down(struct fixture *b) { add(b); }
 static void refuses_at(struct fixture *b, const char *url)
 {
@@ -358,6 +360,8 @@ static const struct row {
      REASON_RESTART_QUORUM, 0},
     {"scaled-down members that stay do not hold each other", we_are_the_last_of_three_scaled_down, RESTART_GO,
      REASON_UNKNOWN, 0},
+    {"a rolling update: the Service may still have our address", rolls, RESTART_HOLD, REASON_UNKNOWN, 0},
+    {"a rolling update: kube-proxy has had its second", has_rolled_for_a_second, RESTART_GO, REASON_UNKNOWN, 0},
     {"OrderedReady: a lower ordinal is recreated next", lower_is_gone_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"OrderedReady: a higher ordinal exists, but is down", higher_is_there_in_order, RESTART_HOLD,
      REASON_RESTART_QUORUM, 0},

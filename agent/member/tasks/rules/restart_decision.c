@@ -214,6 +214,27 @@ static struct restart_decision transfer_leader(const struct restart_facts *facts
         .action = RESTART_MOVE_LEADER, .reason = REASON_RESTART_MOVE_LEADER, .target = next};
 }
 
+/* kube-proxy applies changes at most once a second. A rolling update deletes our pod as soon as the previous one is
+ * ready, so the Service keeps our address for that second. A client that it sends to our closed port backs off for
+ * another. */
+static int64_t in_service_for_ms(const struct restart_facts *facts)
+{
+    enum { KUBE_PROXY_SYNC_MS = 1000 };
+    const struct stateful_set_facts *set = facts->leave->cluster.set;
+
+    return set != NULL && set->answer == API_FOUND && set->is_rolling ? KUBE_PROXY_SYNC_MS - facts->asked_for_ms : 0;
+}
+
+/* The quorum can spare us. */
+static struct restart_decision prepare_stop(const struct restart_facts *facts)
+{
+    struct restart_decision transfer = transfer_leader(facts);
+
+    if (transfer.action == RESTART_GO && in_service_for_ms(facts) > 0)
+        return (struct restart_decision){.action = RESTART_HOLD, .ends_in_ms = in_service_for_ms(facts)};
+    return transfer;
+}
+
 /* True if we could stop more safely later: the voters that can return and the coming learners would be a quorum without
  * us, or a voter is leaving. Its removal needs our vote, and afterwards it is not missed when we return. */
 static bool waiting_helps(const struct restart_facts *facts)
@@ -255,7 +276,7 @@ static struct restart_decision decide_by_voters(const struct restart_facts *fact
             hold.reason = REASON_RESTART_TURN;
     }
     if (hold.left >= quorum_size(hold.voters))
-        return transfer_leader(facts);
+        return prepare_stop(facts);
     return facts->has_api && waiting_helps(facts) ? hold : (struct restart_decision){0};
 }
 

@@ -3,6 +3,8 @@
  * difference which site the missing voters belong to, or how long they have been missing. The wait ends with the grace
  * period. A leader transfers the leadership before it stops.
  *
+ * During a rolling update, a pod also waits until the Service has had time to drop it.
+ *
  * A voter that could not rejoin is held too. A short grace period lets all pods restart together, which is a remedy.
  *
  * Pods that terminate together take turns in an order that all of them agree on. Agents of other StatefulSets report
@@ -38,6 +40,7 @@ struct restart_facts {
     bool set_wants_no_pods;    /* the whole StatefulSet is scaled to 0, being deleted, or gone */
     bool is_orphaned;          /* our pod has no StatefulSet, so no controller recreates the pods of our set */
     bool has_lost_third_voter; /* two voters are left, and there were more within RESTART_REPLACEMENT_MS */
+    int64_t asked_for_ms;      /* since the preStop hook asked */
     int64_t without_quorum_ms; /* since the local etcd last served a linearizable read; -1 = never */
     struct other_pod others[MEMBERS_MAX]; /* by index in the view's list */
     int64_t others_end_for_ms; /* from when the first of them was seen terminating until `health` was observed */
@@ -51,9 +54,10 @@ enum restart_action {
 
 struct restart_decision {
     enum restart_action action;
-    enum reason reason;
+    enum reason reason; /* unknown for a HOLD that is too short to report */
     struct member_id target;
     size_t voters, left; /* HOLD: all voters, and those that would remain if we stopped */
+    int64_t ends_in_ms;  /* HOLD: 0 unless it ends by itself */
 };
 
 struct restart_decision restart_decide(const struct restart_facts *facts);
