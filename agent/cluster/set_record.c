@@ -260,6 +260,21 @@ static bool drop_permits(struct set_record *record, enum permit_kind kind, struc
     return record->permits.count != before;
 }
 
+/* A copied record becomes that of a further site when its slots and its restore request are deleted. Its claims on
+ * users are the original's. A member that has run before shows that the set is older than its record. */
+static void note_new_site(struct set_record *record, struct member_id id, const struct member_list *list_or_null)
+{
+    const struct member *ours = list_or_null != NULL ? member_list_find(list_or_null, id) : NULL;
+    bool is_new = record->state == RECORD_EMPTY && record->forgotten_count == 0,
+         is_copy = record->state == RECORD_CLUSTER && record->restore.state == REQUEST_NONE;
+
+    if (record->slot_count > 0 || !(is_new || is_copy))
+        return;
+    memset(&record->users, 0, sizeof record->users);
+    record->users.has_joined =
+        list_or_null != NULL && (ours == NULL || ours->is_learner || ours->client_urls.count == 0);
+}
+
 bool set_record_adopt(struct set_record *record, struct cluster_id cluster, const char *slot_name, struct member_id id,
                       const struct member_list *list_or_null)
 {
@@ -270,6 +285,7 @@ bool set_record_adopt(struct set_record *record, struct cluster_id cluster, cons
         return false;
     if (record->state != RECORD_EMPTY && record->state != RECORD_CLAIMED && record->state != RECORD_CLUSTER)
         return false;
+    note_new_site(record, id, has_list ? list_or_null : NULL);
     if (!cluster_id_is_known(record->cluster)) {
         record->cluster = cluster;
         is_changed = true;
@@ -329,6 +345,7 @@ bool set_record_note_migrated(struct set_record *record)
     if (record->state != RECORD_CLUSTER || record->has_migrated_away)
         return false;
     record->has_migrated_away = true;
+    record_users_release(&record->users);
     for (size_t i = 0; i < record->slot_count; i++)
         record->slots[i].has_left = true;
     return true;

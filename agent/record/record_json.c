@@ -193,6 +193,30 @@ static void read_snapshot(const json_t *root, struct set_record *out)
     json_decref(snapshot);
 }
 
+static bool read_claims(const json_t *names, enum user_claim claim, struct record_users *out)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        if (name == NULL || !record_users_set(out, name, claim))
+            return false;
+    }
+    return names == NULL || json_is_array(names);
+}
+
+/* No membership decision depends on this key, so an invalid one must not make the record unreadable. */
+static void read_users(const json_t *root, struct record_users *out)
+{
+    json_t *users = part_of(root, "users");
+
+    if (!json_read_id(users, "cluster-id", &out->cluster.value) ||
+        !json_read_bool(users, "sole-manager", &out->is_sole_manager) ||
+        !json_read_bool(users, "joined", &out->has_joined) ||
+        !read_claims(json_object_get(users, "former"), CLAIM_FORMER, out) ||
+        !read_claims(json_object_get(users, "managed"), CLAIM_HELD, out))
+        memset(out, 0, sizeof *out);
+    json_decref(users);
+}
+
 /* An unreadable request must not count as no request, or the members that it stopped would start again. */
 static bool read_restore(const json_t *root, struct set_record *out, struct usher_error *err)
 {
@@ -242,6 +266,7 @@ static bool read_root(json_t *root, struct set_record *out, struct usher_error *
     if (strcmp(out->claim.nonce, restore_claim) == 0)
         memset(&out->claim, 0, sizeof out->claim);
     read_snapshot(root, out);
+    read_users(root, &out->users);
     return read_slots(json_object_get(root, "slots"), out, err) && read_arrays(root, out, err) &&
            read_bool(root, "moved-away", &out->has_migrated_away, err) && read_marks(root, "left", out, true, err) &&
            read_marks(root, "empty", out, false, err) && read_marked(root, out, err) && read_others(root, out, err) &&
@@ -327,11 +352,31 @@ static bool put_marks(json_t *root, const struct set_record *record)
     return put(root, "others", json_string(record->has_others ? "true" : "false")) && is_put;
 }
 
+static bool put_users(json_t *root, const struct record_users *users)
+{
+    char name[NAME_BYTES];
+    enum user_claim claim;
+    json_t *entry;
+    bool is_put;
+
+    if (!cluster_id_is_known(users->cluster) && !users->has_joined && users->claims[0] == '\0') {
+        json_object_del(root, "users");
+        return true;
+    }
+    entry = json_pack("{s:b, s:b, s:[], s:[]}", "sole-manager", (int)users->is_sole_manager, "joined",
+                      (int)users->has_joined, "managed", "former");
+    is_put = !cluster_id_is_known(users->cluster) || put(entry, "cluster-id", json_hex_id(users->cluster.value));
+    for (size_t at = 0; (claim = record_users_next(users, &at, name)) != CLAIM_UNKNOWN;)
+        is_put &= json_array_append_new(json_object_get(entry, claim == CLAIM_HELD ? "managed" : "former"),
+                                        json_string(name)) == 0;
+    return put(root, "users", entry) && is_put;
+}
+
 /* Overwrites the known keys, and preserves the others. Returns false if a value cannot be encoded (invalid UTF-8, out
  * of memory), because silently omitting a claim would allow a second bootstrap. */
 static bool put_all(json_t *root, const struct set_record *record)
 {
-    bool is_put = put_lists(root, record) && put_marks(root, record);
+    bool is_put = put_lists(root, record) && put_marks(root, record) && put_users(root, &record->users);
 
     json_object_del(root, "claim");
     json_object_del(root, "cluster-id");

@@ -6,6 +6,7 @@
 #include "usher/cluster/api_facts.h"
 #include "usher/cluster/member_list.h"
 #include "usher/cluster/permit.h"
+#include "usher/cluster/record_users.h"
 #include "usher/cluster/restore_request.h"
 #include "usher/cluster/taken_snapshot.h"
 
@@ -73,6 +74,7 @@ struct set_record {
     /* The last successful scheduled snapshot. It does not affect membership, so an unreadable entry counts as none. */
     struct taken_snapshot snapshot;
     struct restore_request restore; /* the last request; see record_restore.h for its phases and edits */
+    struct record_users users;      /* it outlasts the cluster; an unreadable entry counts as none */
     struct record_ownership ownership;
     char version[64]; /* the store's own token for compare-and-swap */
 };
@@ -119,7 +121,7 @@ bool set_record_adopt(struct set_record *record, struct cluster_id cluster, cons
 bool set_record_forget(struct set_record *record);
 /* Like set_record_forget(), but for a restore: also lists the cluster as replaced, and drops the restore permit. */
 bool set_record_replace(struct set_record *record);
-/* Records that all slots have left, and that the cluster continues elsewhere. */
+/* Records that all slots have left, and that the cluster continues elsewhere. Releases the application users. */
 bool set_record_note_migrated(struct set_record *record);
 /* Records that this slot's pod started with an empty volume. */
 bool set_record_note_empty(struct set_record *record, const char *slot_name);
