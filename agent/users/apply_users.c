@@ -1,6 +1,5 @@
 /* `etcd-usher apply-users`: the job that makes one pass over --users-file. It handles first the listed users, then ours
  * that are no longer listed. A stop signal ends it between two users. */
-#include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -8,136 +7,147 @@
 #include "user_sync.h"
 #include "usher/admin/admin.h"
 #include "usher/users/entry_points.h"
-#include "usher/util/json_fields.h"
-#include "usher/util/text_file.h"
-
-enum { FILE_BYTES = 256 * 1024 };
 
 struct pass {
-    bool awaits_owner;
-    enum reason problem;  /* the first of this pass */
+    const struct admin_command *admin;
+    struct users_file file;
+    struct ownership_state ownership;
+    struct user_sync sync;
+    struct usher_error err;
+    struct unclaimed_users left;
+    enum reason problem;  /* the first of the highest rank */
     struct message found; /* describes it */
 };
 
-/* Returns NULL with err set. jansson's error is not quoted, because it may contain a password. */
-static json_t *read_file(const char *path, struct usher_error *err)
+/* A failure ranks highest, because it is retried soonest. A wildcard is not checked again, so it must hide nothing. */
+static int rank_of(enum reason problem)
 {
-    struct bounded_text text = {.max_bytes = FILE_BYTES};
-    json_t *file = NULL;
-
-    usher_error_set(err, "%s is missing", path);
-    if (text_file_read(path, FILE_BYTES, &text, err) == TEXT_FILE_READ) {
-        const char *owner;
-        file = json_loads(bounded_text_c(&text), JSON_REJECT_DUPLICATES, NULL);
-        owner = json_get_text(file, "owner");
-        if (owner == NULL || strlen(owner) >= NAME_BYTES || !json_is_object(json_object_get(file, "users"))) {
-            usher_error_set(err, "%s is not a JSON object with `owner` and `users`", path);
-            json_decref(file);
-            file = NULL;
-        }
-    }
-    if (text.data != NULL)
-        OPENSSL_cleanse(text.data, text.length_bytes);
-    bounded_text_done(&text);
-    return file;
+    if (problem == REASON_UNKNOWN)
+        return 0;
+    if (problem == REASON_USER_PREFIX_WILDCARD)
+        return 1;
+    return problem == REASON_USERS_NOT_APPLIED ? 3 : 2;
 }
 
-/* A failure takes precedence over a refusal, because it is retried sooner. */
-static void note_problem(struct pass *pass, enum reason reason, const char *name, const struct usher_error *err)
+/* `name` and `detail` may be empty. */
+static void note_problem(struct pass *pass, enum reason reason, const char *name, const char *detail)
 {
-    if (pass->problem == REASON_USERS_NOT_APPLIED ||
-        (pass->problem != REASON_UNKNOWN && reason != REASON_USERS_NOT_APPLIED))
+    if (rank_of(reason) <= rank_of(pass->problem))
         return;
     pass->problem = reason;
     message_set_reason(&pass->found, reason);
     if (name[0] != '\0')
-        message_seen(&pass->found, "the user %.100s%s", name, err != NULL ? ": " : "");
-    if (err != NULL)
-        message_seen(&pass->found, "%.400s", err->text);
+        message_seen(&pass->found, "the user %.100s%s", name, detail[0] != '\0' ? ": " : "");
+    message_seen(&pass->found, "%.400s", detail);
 }
 
-/* Returns false if etcd's state is unknown afterwards. */
-static bool apply_user(struct pass *pass, const struct user_sync *sync, const char *name)
+static void note_failure(struct pass *pass, const char *name)
 {
-    enum user_action action = USER_LEAVE;
-    bool is_done = strlen(name) < NAME_BYTES && strchr(name, '/') == NULL
-                       ? user_sync_apply(sync, name, &action)
-                       : usher_error_set(sync->err, "the name is too long, or contains a slash");
-
-    if (!is_done)
-        note_problem(pass, REASON_USERS_NOT_APPLIED, name, sync->err);
-    else if (action == USER_REFUSE_FOREIGN || action == USER_REFUSE_PASSWORD)
-        note_problem(pass, action == USER_REFUSE_FOREIGN ? REASON_USER_NOT_OURS : REASON_USER_PASSWORD_DIFFERS, name,
-                     NULL);
-    pass->awaits_owner |= action == USER_AWAIT_OWNER && !sync->has_only_our_voters;
-    return is_done;
+    note_problem(pass, REASON_USERS_NOT_APPLIED, name, pass->err.text);
 }
 
-static bool begin_step(const struct admin_command *admin, struct user_sync *sync)
+static bool begin_step(struct pass *pass)
 {
     fputs(JOB_PROGRESS_PREFIX "waiting for etcd's authentication requests\n", stderr);
-    sync->deadline = deadline_in_ms(APPLY_USER_MS);
-    return !admin_is_interrupted(admin);
+    pass->sync.deadline = deadline_in_ms(APPLY_USER_MS);
+    if (!admin_is_interrupted(pass->admin))
+        return true;
+    note_problem(pass, REASON_USERS_NOT_APPLIED, "", "the command was interrupted");
+    return false;
 }
 
-static void apply_listed(struct pass *pass, const struct admin_command *admin, struct user_sync *sync, json_t *users)
+static bool observe(struct pass *pass)
 {
-    for (void *entry = json_object_iter(users); entry != NULL && begin_step(admin, sync);
-         entry = json_object_iter_next(users, entry))
-        (void)apply_user(pass, sync, json_object_iter_key(entry));
+    if (!begin_step(pass))
+        return false;
+    if (ownership_observe(&pass->ownership, &pass->err))
+        return true;
+    note_failure(pass, "");
+    return false;
 }
 
-static void delete_unlisted(struct pass *pass, const struct admin_command *admin, struct user_sync *sync)
+static void apply_user(struct pass *pass, const char *name)
 {
-    char name[NAME_BYTES];
+    const char *wildcard = users_file_find_wildcard(&pass->file, name);
+    enum user_action action = USER_LEAVE;
 
-    while (begin_step(admin, sync)) {
-        if (!user_sync_find_unlisted(sync, name)) {
-            note_problem(pass, REASON_USERS_NOT_APPLIED, "", sync->err);
-            return;
-        }
-        if (name[0] == '\0' || !apply_user(pass, sync, name))
-            return;
+    if (!user_sync_apply(&pass->sync, name, &action))
+        note_failure(pass, name);
+    else if (action == USER_REFUSE_FOREIGN)
+        note_problem(pass, REASON_USER_NOT_OURS, name, "");
+    else if (action == USER_REFUSE_PASSWORD)
+        note_problem(pass, REASON_USER_PASSWORD_DIFFERS, name, "");
+    else if (wildcard != NULL)
+        note_problem(pass, REASON_USER_PREFIX_WILDCARD, name, wildcard);
+    /* The user has no claim yet, so only a first pass could delete it later. */
+    pass->left.has_postponed |=
+        action == USER_REFUSE_PASSWORD && pass->ownership.site.is_first_pass && !pass->ownership.site.has_joined;
+}
+
+static void apply_listed(struct pass *pass)
+{
+    json_t *users = pass->file.users;
+
+    for (void *at = json_object_iter(users); at != NULL && begin_step(pass); at = json_object_iter_next(users, at))
+        apply_user(pass, json_object_iter_key(at));
+}
+
+static void remove_role(struct pass *pass, const char *role)
+{
+    enum user_action action;
+
+    if (!user_sync_remove(&pass->sync, role, &action)) {
+        note_failure(pass, user_sync_user_of_role(role));
+    } else if (action == USER_POSTPONE) {
+        pass->left.has_postponed = true;
+    } else if (action == USER_REFUSE_DELETE) {
+        pass->left.has_refused = true;
+        note_problem(pass, REASON_USER_NOT_LISTED, user_sync_user_of_role(role), "");
     }
 }
 
-static void run_pass(struct pass *pass, const struct admin_command *admin)
+/* A site that has just joined may have created one of these roles, so the members are read again after them. */
+static void remove_unlisted(struct pass *pass)
 {
-    struct usher_error err = {0};
-    json_t *file = read_file(admin->settings->users_file, &err), *users = json_object_get(file, "users");
-    struct user_sync sync = {.usher = &admin->usher,
-                             .owner = json_get_text(file, "owner"),
-                             .users = users,
-                             .has_only_our_voters = admin->settings->operand_count > 0,
-                             .err = &err};
+    json_t *roles = user_sync_list_unlisted(&pass->sync);
 
-    if (file == NULL) {
-        note_problem(pass, REASON_USERS_NOT_APPLIED, "", &err);
+    if (roles == NULL)
+        note_failure(pass, "");
+    if (json_array_size(roles) > 0 && observe(pass))
+        for (size_t i = 0; i < json_array_size(roles) && begin_step(pass); i++)
+            remove_role(pass, json_string_value(json_array_get(roles, i)));
+    json_decref(roles);
+}
+
+static void run_pass(struct pass *pass)
+{
+    if (!observe(pass))
         return;
-    }
-    apply_listed(pass, admin, &sync, users);
-    delete_unlisted(pass, admin, &sync);
-    json_decref(file);
-    if (admin_is_interrupted(admin)) {
-        usher_error_set(&err, "the command was interrupted");
-        note_problem(pass, REASON_USERS_NOT_APPLIED, "", &err);
-    }
+    apply_listed(pass);
+    if (begin_step(pass))
+        remove_unlisted(pass);
+    if (pass->problem != REASON_USERS_NOT_APPLIED &&
+        !ownership_finish(&pass->ownership, &pass->file, pass->left, &pass->err))
+        note_failure(pass, "");
 }
 
 static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
 {
-    const struct settings *settings = admin->settings;
-    struct pass pass = {0};
+    struct pass pass = {.admin = admin, .ownership.usher = &admin->usher};
 
-    if (settings->users_file[0] == '\0' ||
-        (settings->operand_count > 0 && strcmp(settings->operands[0], APPLY_USERS_TAKE_OVER) != 0)) {
-        usher_error_set(err, "expected --users-file, and no argument except " APPLY_USERS_TAKE_OVER);
+    if (admin->settings->users_file[0] == '\0') {
+        usher_error_set(err, "expected --users-file");
         return USHER_EXIT_USAGE;
     }
-    run_pass(&pass, admin);
-    admin_print_job_result(admin, json_pack("{s:s?, s:b}", "problem",
-                                            pass.problem != REASON_UNKNOWN ? reason_name(pass.problem) : NULL,
-                                            "awaits_owner", pass.awaits_owner));
+    pass.sync =
+        (struct user_sync){.usher = &admin->usher, .file = &pass.file, .ownership = &pass.ownership, .err = &pass.err};
+    if (users_file_read(admin->settings->users_file, &pass.file, &pass.err))
+        run_pass(&pass);
+    else
+        note_failure(&pass, "");
+    json_decref(pass.file.root);
+    admin_print_job_result(
+        admin, json_pack("{s:s?}", "problem", pass.problem != REASON_UNKNOWN ? reason_name(pass.problem) : NULL));
     if (pass.problem == REASON_UNKNOWN)
         return USHER_EXIT_DONE;
     usher_error_message(err, &pass.found);

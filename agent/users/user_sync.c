@@ -15,10 +15,11 @@ enum { ROLE_BYTES = 2 * NAME_BYTES + 16, KEY_BYTES = 4096 };
 
 struct user {
     const struct user_sync *sync;
-    const char *name, *password; /* `password` is NULL unless the user is listed */
-    char role[ROLE_BYTES];
-    json_t *roles; /* as etcd listed them; owned */
-    bool is_changed;
+    const char *name, *password;    /* `password` is NULL unless the user is listed */
+    const char *role;               /* the one that has its permissions, or will have them */
+    char labelled_role[ROLE_BYTES]; /* the name that we would give to a new role */
+    json_t *roles;                  /* as etcd listed them; owned */
+    bool is_changed, has_lost_prefix;
 };
 
 /* Takes ownership of `request`. Returns the response, which the caller releases, or NULL with the error set. */
@@ -65,22 +66,19 @@ static json_t *credentials(const struct user *user)
     return json_pack("{s:s, s:s}", "name", user->name, "password", user->password);
 }
 
-/* Returns the user that an agent created this role for, or NULL for any other role. */
-static const char *user_of_role(const char *role)
+const char *user_sync_user_of_role(const char *role)
 {
-    return role != NULL && strncmp(role, ROLE_PREFIX, strlen(ROLE_PREFIX)) == 0 ? strrchr(role, '/') + 1 : NULL;
+    return role != NULL && strncmp(role, ROLE_PREFIX, strlen(ROLE_PREFIX)) == 0 &&
+                   strchr(role + strlen(ROLE_PREFIX), '/') != NULL
+               ? strrchr(role, '/') + 1
+               : NULL;
 }
 
-static void role_of_user(const struct user_sync *sync, const char *name, char out[ROLE_BYTES])
+static bool is_managed_role(const struct user *user, const char *role)
 {
-    snprintf(out, ROLE_BYTES, ROLE_PREFIX "%s/%s", sync->owner, name);
-}
+    const char *name = user_sync_user_of_role(role);
 
-static bool is_role_of_other_owner(const struct user *user, const char *role)
-{
-    const char *name = user_of_role(role);
-
-    return name != NULL && strcmp(name, user->name) == 0 && strcmp(role, user->role) != 0;
+    return name != NULL && strcmp(name, user->name) == 0;
 }
 
 static bool has_role(const struct user *user, const char *wanted)
@@ -93,21 +91,32 @@ static bool has_role(const struct user *user, const char *wanted)
     return false;
 }
 
+/* Prefers our label, and returns it too if the user has no agent's role. */
+static const char *choose_role(const struct user *user)
+{
+    for (size_t i = 0; !has_role(user, user->labelled_role) && i < json_array_size(user->roles); i++) {
+        const char *role = json_string_value(json_array_get(user->roles, i));
+        if (is_managed_role(user, role))
+            return role;
+    }
+    return user->labelled_role;
+}
+
+/* Also chooses the user's role, unless the caller has set one. */
 static enum user_origin read_origin(struct user *user)
 {
     json_t *response = call(user->sync, "user/get", json_pack("{s:s}", "name", user->name));
 
+    user->roles = json_incref(json_object_get(response, "roles"));
+    if (user->role == NULL)
+        user->role = choose_role(user);
     if (response == NULL)
         return failed_with(user->sync, "user name not found") ? USER_ABSENT : USER_ORIGIN_UNKNOWN;
-    user->roles = json_incref(json_object_get(response, "roles"));
     json_decref(response);
     if (has_role(user, "root"))
         return USER_FOREIGN;
     if (has_role(user, user->role))
-        return USER_OURS;
-    for (size_t i = 0; i < json_array_size(user->roles); i++)
-        if (is_role_of_other_owner(user, json_string_value(json_array_get(user->roles, i))))
-            return USER_OF_OTHER_OWNER;
+        return USER_MANAGED;
     return json_array_size(user->roles) == 0 ? USER_WITHOUT_ROLES : USER_FOREIGN;
 }
 
@@ -163,22 +172,23 @@ static json_t *new_permission(const char *prefix, const char *type)
 /* Skips a prefix that `permissions` already has. */
 static bool add_permissions(const struct user *user, const char *list, const char *type, json_t *permissions)
 {
-    const json_t *prefixes = json_object_get(json_object_get(user->sync->users, user->name), list);
+    const json_t *prefixes = json_object_get(json_object_get(user->sync->file->users, user->name), list);
 
     for (size_t i = 0; i < json_array_size(prefixes); i++) {
         const char *prefix = json_string_value(json_array_get(prefixes, i));
-        json_t *permission = prefix != NULL && prefix[0] != '\0' ? new_permission(prefix, type) : NULL;
+        json_t *permission = prefix[0] != '\0' ? new_permission(prefix, type) : NULL;
         bool is_added = permission != NULL && (find_range(permissions, permission) != NULL ||
                                                json_array_append(permissions, permission) == 0);
         json_decref(permission);
         if (!is_added)
-            return usher_error_set(user->sync->err, "prefix %zu of `%s` is empty, too long, or not text", i + 1, list);
+            return usher_error_set(
+                user->sync->err, "prefix %zu of `%s` is %s", i + 1, list,
+                prefix[0] == '\0' ? "empty (\"\"), but must have at least one character, such as \"/\"" : "too long");
     }
     return true;
 }
 
-/* Grants before it revokes, so that a key which both lists cover stays accessible. */
-static bool write_permissions(struct user *user, const json_t *current, const json_t *wanted)
+static bool grant_missing(struct user *user, const json_t *current, const json_t *wanted)
 {
     for (size_t i = 0; i < json_array_size(wanted); i++) {
         json_t *permission = json_array_get(wanted, i);
@@ -187,15 +197,39 @@ static bool write_permissions(struct user *user, const json_t *current, const js
             !change(user, "role/grant", json_pack("{s:s, s:O}", "name", user->role, "perm", permission)))
             return false;
     }
+    return true;
+}
+
+static bool revoke_unwanted(struct user *user, const json_t *current, const json_t *wanted)
+{
     for (size_t i = 0; i < json_array_size(current); i++) {
         const json_t *permission = json_array_get(current, i);
-        if (find_range(wanted, permission) == NULL &&
-            !change(user, "role/revoke",
+        if (find_range(wanted, permission) != NULL)
+            continue;
+        user->has_lost_prefix = true;
+        if (!change(user, "role/revoke",
                     json_pack("{s:s, s:s*, s:s*}", "role", user->role, "key", json_get_text(permission, "key"),
                               "range_end", json_get_text(permission, "range_end"))))
             return false;
     }
     return true;
+}
+
+/* An agent with another version of the file may have revoked our prefixes while we revoked its own. */
+static bool grant_again(struct user *user, const json_t *wanted)
+{
+    json_t *current = call(user->sync, "role/get", json_pack("{s:s}", "role", user->role));
+    bool is_done = current != NULL && grant_missing(user, json_object_get(current, "perm"), wanted);
+
+    json_decref(current);
+    return is_done;
+}
+
+/* Grants before it revokes, so that a key which both lists cover stays accessible. */
+static bool write_permissions(struct user *user, const json_t *current, const json_t *wanted)
+{
+    return grant_missing(user, current, wanted) && revoke_unwanted(user, current, wanted) &&
+           (!user->has_lost_prefix || grant_again(user, wanted));
 }
 
 static bool write_role(struct user *user)
@@ -221,7 +255,8 @@ static bool delete_role(struct user *user, const char *role)
     return change(user, "role/delete", json_pack("{s:s}", "role", role));
 }
 
-/* The other owner's role goes last, so that the user's clients have access throughout. */
+/* Agents up to efef1dad rename roles, and leave two if they are interrupted. The second goes last, so that the user's
+ * clients have access throughout. */
 static bool write_user(struct user *user, enum user_action action)
 {
     if (!write_role(user) || (action == USER_CREATE && !change(user, "user/add", credentials(user))) ||
@@ -232,7 +267,7 @@ static bool write_user(struct user *user, enum user_action action)
         return false;
     for (size_t i = 0; i < json_array_size(user->roles); i++) {
         const char *role = json_string_value(json_array_get(user->roles, i));
-        if (is_role_of_other_owner(user, role) && !delete_role(user, role))
+        if (is_managed_role(user, role) && strcmp(role, user->role) != 0 && !delete_role(user, role))
             return false;
     }
     return true;
@@ -241,70 +276,97 @@ static bool write_user(struct user *user, enum user_action action)
 static bool act(struct user *user, enum user_action action)
 {
     if (action == USER_CREATE || action == USER_UPDATE || action == USER_SET_PASSWORD)
-        return write_user(user, action);
+        return ownership_claim(user->sync->ownership, user->name, user->sync->err) && write_user(user, action);
     if (action == USER_DELETE && !change(user, "user/delete", json_pack("{s:s}", "name", user->name)))
         return false;
     return (action != USER_DELETE && action != USER_DELETE_ROLE) || delete_role(user, user->role);
 }
 
+/* etcd checks a watch only when it is created. */
 static void announce(const struct user *user, enum user_action action)
 {
-    char text[NAME_BYTES + 64];
+    struct message message;
 
-    snprintf(text, sizeof text, "%s the application user %s",
-             action == USER_CREATE         ? "created"
-             : action == USER_SET_PASSWORD ? "changed the password of"
-             : action == USER_DELETE       ? "deleted"
-             : action == USER_DELETE_ROLE  ? "deleted the role of"
-                                           : "updated the role of",
-             user->name);
-    fprintf(stderr, JOB_INFO_PREFIX "%s\n", text);
-    usher_event_text(user->sync->usher, false, "UserApplied", text);
+    message_set(&message, "%s the application user %s",
+                action == USER_CREATE         ? "created"
+                : action == USER_SET_PASSWORD ? "changed the password of"
+                : action == USER_DELETE       ? "deleted"
+                : action == USER_DELETE_ROLE  ? "deleted the role of"
+                : user->has_lost_prefix       ? "revoked a prefix of"
+                                              : "updated the role of",
+                user->name);
+    if (action != USER_CREATE && (action != USER_UPDATE || user->has_lost_prefix))
+        message_next(&message, "its open watches still receive data. To end them, restart every etcd member, one at a "
+                               "time: `kubectl rollout restart` at each site (docs/applications.md)");
+    fprintf(stderr, JOB_INFO_PREFIX "%s\n", message.text);
+    usher_event(user->sync->usher, false, "UserApplied", &message);
 }
 
-bool user_sync_apply(const struct user_sync *sync, const char *name, enum user_action *out_action)
+static bool read_facts(struct user *user, struct user_facts *out)
 {
-    const json_t *entry = json_object_get(sync->users, name);
-    struct user user = {.sync = sync, .name = name, .password = json_get_text(entry, "password")};
-    struct user_facts facts = {.is_listed = entry != NULL, .has_only_our_voters = sync->has_only_our_voters};
-    enum user_action action;
-    bool is_done;
+    const struct ownership_state *ownership = user->sync->ownership;
 
-    if (facts.is_listed && (user.password == NULL || user.password[0] == '\0'))
-        return usher_error_set(sync->err, "it has no password");
-    role_of_user(sync, name, user.role);
-    facts.origin = read_origin(&user);
-    is_done = facts.origin != USER_ORIGIN_UNKNOWN &&
-              (!facts.is_listed || facts.origin == USER_ABSENT || facts.origin == USER_FOREIGN ||
-               check_password(&user, &facts.password_matches));
-    action = user_decide(&facts);
-    is_done = is_done && act(&user, action);
-    json_decref(user.roles);
+    snprintf(user->labelled_role, ROLE_BYTES, ROLE_PREFIX "%s/%s", user->sync->file->label, user->name);
+    out->site = ownership->site;
+    out->claim = record_users_claim(&ownership->recorded, user->name);
+    out->is_listed = user->password != NULL;
+    out->origin = read_origin(user);
+    out->has_our_label = strcmp(user->role, user->labelled_role) == 0;
+    if (out->is_listed && (out->origin == USER_MANAGED || out->origin == USER_WITHOUT_ROLES))
+        return check_password(user, &out->password_matches);
+    return out->origin != USER_ORIGIN_UNKNOWN;
+}
+
+static bool sync_user(struct user *user, enum user_action *out_action)
+{
+    struct user_facts facts = {0};
+    bool is_done = read_facts(user, &facts);
+    enum user_action action = user_decide(&facts);
+
+    is_done = is_done && act(user, action);
+    json_decref(user->roles);
     if (!is_done)
         return false;
-    if (user.is_changed)
-        announce(&user, action);
+    if (user->is_changed)
+        announce(user, action);
     *out_action = action;
     return true;
 }
 
-bool user_sync_find_unlisted(const struct user_sync *sync, char out_name[NAME_BYTES])
+bool user_sync_apply(const struct user_sync *sync, const char *name, enum user_action *out_action)
 {
-    json_t *response = call(sync, "role/list", json_object());
-    const json_t *roles = json_object_get(response, "roles");
-    char ours[ROLE_BYTES];
+    struct user user = {
+        .sync = sync, .name = name, .password = json_text_of(json_object_get(sync->file->users, name), "password")};
+
+    if (strlen(name) >= NAME_BYTES || strchr(name, '/') != NULL)
+        return usher_error_set(sync->err, "the name is too long, or contains a slash");
+    if (user.password[0] == '\0')
+        return usher_error_set(sync->err, "it has no password");
+    return sync_user(&user, out_action);
+}
+
+bool user_sync_remove(const struct user_sync *sync, const char *role, enum user_action *out_action)
+{
+    struct user user = {.sync = sync, .name = user_sync_user_of_role(role), .role = role};
+
+    return sync_user(&user, out_action);
+}
+
+json_t *user_sync_list_unlisted(const struct user_sync *sync)
+{
+    json_t *response = call(sync, "role/list", json_object()), *roles = json_object_get(response, "roles");
 
     if (response == NULL)
-        return false;
-    out_name[0] = '\0';
-    for (size_t i = 0; i < json_array_size(roles); i++) {
-        const char *role = json_string_value(json_array_get(roles, i)), *name = user_of_role(role);
-        if (name == NULL || strlen(name) >= NAME_BYTES || json_object_get(sync->users, name) != NULL)
-            continue;
-        role_of_user(sync, name, ours);
-        if (strcmp(role, ours) == 0)
-            snprintf(out_name, NAME_BYTES, "%s", name);
-    }
+        return NULL;
+    roles = json_is_array(roles) ? json_incref(roles) : json_array();
     json_decref(response);
-    return true;
+    for (size_t i = json_array_size(roles); i-- > 0;) {
+        const char *name = user_sync_user_of_role(json_string_value(json_array_get(roles, i)));
+        if (name == NULL || name[0] == '\0' || strlen(name) >= NAME_BYTES ||
+            json_object_get(sync->file->users, name) != NULL)
+            (void)json_array_remove(roles, i); /* the index is valid */
+    }
+    if (roles == NULL)
+        usher_error_set(sync->err, "out of memory");
+    return roles;
 }

@@ -18,11 +18,12 @@ struct pass_inputs {
     uint64_t file_stamp; /* 0 = there is no file, or another agent applies it */
     uint64_t raft_term;  /* another member may have led between two polls */
     enum tri auth_is_enabled;
+    bool has_only_our_voters;
 };
 
 struct users_memory {
     struct pass_inputs inputs; /* of the last pass; zeroed = that pass is outdated */
-    bool is_running, takes_over, awaits_owner;
+    bool is_running;
     int64_t again_at_ms;   /* of the next pass, after a problem; 0 = none */
     bool failed_last_time; /* a call of the previous pass failed */
     struct message warning;
@@ -35,9 +36,18 @@ static bool is_responsible(const struct iteration *iteration)
            (iteration_is_leader(iteration) || !set_record_has_id(&iteration->usher->record, iteration->own.leader));
 }
 
+/* This only starts a pass, which reads the members and the record itself. A failed poll is no reason for one. */
+static bool has_only_our_voters(const struct users_memory *memory, const struct usher *usher)
+{
+    if (usher->view.live != LIVE_REACHABLE || usher->record.state == RECORD_UNREADABLE)
+        return memory->inputs.has_only_our_voters;
+    return auth_has_only_our_voters(&(struct auth_facts){.view = &usher->view, .record = &usher->record});
+}
+
 static bool inputs_equal(const struct pass_inputs *a, const struct pass_inputs *b)
 {
-    return a->file_stamp == b->file_stamp && a->raft_term == b->raft_term && a->auth_is_enabled == b->auth_is_enabled;
+    return a->file_stamp == b->file_stamp && a->raft_term == b->raft_term && a->auth_is_enabled == b->auth_is_enabled &&
+           a->has_only_our_voters == b->has_only_our_voters;
 }
 
 /* One failure is no cause for a warning: another agent may have made the same change first. */
@@ -47,7 +57,8 @@ static void note_problem(struct users_memory *memory, const struct iteration *it
     bool has_failed = problem == REASON_USERS_NOT_APPLIED, is_first_failure = has_failed && !memory->failed_last_time;
 
     memory->failed_last_time = has_failed;
-    memory->again_at_ms = iteration_now_ms(iteration) + (is_first_failure ? RETRY_MS : RECHECK_MS);
+    if (problem != REASON_USER_PREFIX_WILDCARD) /* only a new file ends that */
+        memory->again_at_ms = iteration_now_ms(iteration) + (is_first_failure ? RETRY_MS : RECHECK_MS);
     if (is_first_failure || strcmp(memory->warning.text, message->text) == 0)
         return;
     memory->warning = *message;
@@ -58,8 +69,8 @@ static void note_problem(struct users_memory *memory, const struct iteration *it
 static void note_failure(struct users_memory *memory, const struct iteration *iteration, const json_t *result,
                          const struct usher_error *err)
 {
-    static const enum reason problems[] = {REASON_USERS_NOT_APPLIED, REASON_USER_NOT_OURS,
-                                           REASON_USER_PASSWORD_DIFFERS};
+    static const enum reason problems[] = {REASON_USERS_NOT_APPLIED, REASON_USER_NOT_OURS, REASON_USER_PASSWORD_DIFFERS,
+                                           REASON_USER_NOT_LISTED, REASON_USER_PREFIX_WILDCARD};
     struct message message;
 
     for (size_t i = 0; i < sizeof problems / sizeof problems[0]; i++)
@@ -86,7 +97,6 @@ static void follow_pass(struct users_memory *memory, const struct iteration *ite
     memory->is_running = state == JOB_RUNNING;
     if (memory->is_running || is_outdated)
         return;
-    memory->awaits_owner = json_is_true(json_object_get(result, "awaits_owner"));
     if (state != JOB_DONE) {
         note_failure(memory, iteration, result, &err);
         return;
@@ -95,18 +105,14 @@ static void follow_pass(struct users_memory *memory, const struct iteration *ite
     message_clear(&memory->warning);
 }
 
-static void begin_pass(struct users_memory *memory, const struct iteration *iteration, const struct pass_inputs *inputs,
-                       bool takes_over)
+static void begin_pass(struct users_memory *memory, const struct iteration *iteration, const struct pass_inputs *inputs)
 {
     const struct world *world = iteration->usher->world;
-    const char *const arguments[] = {takes_over ? APPLY_USERS_TAKE_OVER : NULL, NULL};
     struct usher_error err = {0};
 
     memory->inputs = *inputs;
-    memory->takes_over = takes_over;
-    memory->awaits_owner = false;
     memory->again_at_ms = 0;
-    memory->is_running = world->jobs.start(world->self, &users_job, arguments, 0, &err);
+    memory->is_running = world->jobs.start(world->self, &users_job, (const char *const[]){NULL}, 0, &err);
     if (!memory->is_running)
         note_failure(memory, iteration, NULL, &err);
 }
@@ -119,10 +125,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
     const struct pass_inputs inputs = {.file_stamp =
                                            is_responsible(iteration) ? text_file_stamp(usher->settings->users_file) : 0,
                                        .raft_term = iteration->own.raft_term,
-                                       .auth_is_enabled = iteration_last_status(iteration)->auth_is_enabled};
-    bool may_take_over = auth_has_only_our_voters(&(struct auth_facts){.view = &usher->view, .record = &usher->record});
+                                       .auth_is_enabled = iteration_last_status(iteration)->auth_is_enabled,
+                                       .has_only_our_voters = has_only_our_voters(memory, usher)};
 
-    if (!inputs_equal(&inputs, &memory->inputs) || (memory->is_running && memory->takes_over && !may_take_over))
+    if (!inputs_equal(&inputs, &memory->inputs))
         memory->inputs = (struct pass_inputs){0};
     if (memory->is_running)
         follow_pass(memory, iteration);
@@ -130,9 +136,9 @@ static void run_iteration(void *own, const struct iteration *iteration)
         message_clear(&memory->warning);
     if (inputs.file_stamp == 0 || memory->is_running)
         return;
-    if (memory->inputs.file_stamp == 0 || (memory->awaits_owner && may_take_over) ||
+    if (memory->inputs.file_stamp == 0 ||
         (memory->again_at_ms != 0 && iteration_now_ms(iteration) >= memory->again_at_ms))
-        begin_pass(memory, iteration, &inputs, may_take_over);
+        begin_pass(memory, iteration, &inputs);
 }
 
 static void report(const void *own, struct report *out)

@@ -4,10 +4,12 @@ import subprocess
 import time
 
 import pytest
-from bed import call
+from bed import call, restore
 from bed import client as plain
 from bed.process import wait_until
+from bed.restore import deploy_fixture  # noqa: F401 (deploy is a fixture)
 from test_after_restore import prepare_restore, save_snapshot, status_of, warnings_of
+from test_remedies import patch
 from test_tls_and_auth import Authority, secret, tls_set  # noqa: F401 (secret is a fixture)
 
 SHOP = {"password": "first-password", "readWrite": ["/shop/"], "read": ["/config/", "/shop/"]}
@@ -20,10 +22,10 @@ def root_logs_in():
     plain.ROOT_PASSWORD.clear()
 
 
-def write_users(bed, users, owner="west"):
+def write_users(bed, users, owner="west", label=None):
     """Replaces the file atomically, as the kubelet does."""
     path = bed.folder / f"{owner}-users.json"
-    path.with_suffix(".new").write_text(json.dumps({"owner": f"ns/{owner}", "users": users}))
+    path.with_suffix(".new").write_text(json.dumps({"owner": f"ns/{label or owner}", "users": users}))
     path.with_suffix(".new").replace(path)
 
 
@@ -187,11 +189,69 @@ def test_the_target_of_a_migration_takes_over_when_the_source_has_left(bed, secr
     assert roles_of(target, "shop") == ["etcd-usher/ns/west/shop"] and roles_of(target, "new") == ["etcd-usher/ns/east/new"]
 
     source.stop()
-    wait_until(lambda: roles_of(target, "shop") == ["etcd-usher/ns/east/shop"], target.sidecar.tail)
-    assert allows(target, "shop:first-password", "get", "/east/a")
-    for name in ("shop", "audit", "legacy", "new"):
-        assert allows(target, f"{name}:first-password", "put", "/shop/a", "2"), name
+    wait_until(lambda: "the user legacy" in warnings_of(target), lambda: warnings_of(target))
+    assert "user-not-listed" in log_of(target) and allows(target, "shop:first-password", "get", "/east/a")
+    for credentials in ("shop:first-password", "audit:not-copied", "legacy:first-password", "new:first-password"):
+        assert allows(target, credentials, "put", "/shop/a", "2"), credentials
 
-    write_users(bed, {"shop": {**SHOP, "password": "second-password"}, "audit": SHOP}, "east")
+    write_users(bed, {"shop": {**SHOP, "password": "second-password"}, "legacy": SHOP}, "east")
     wait_for_shop(target, "second-password")
-    wait_until(lambda: roles_of(target, "audit") == ["etcd-usher/ns/east/audit"] and "application user" not in warnings_of(target), target.sidecar.tail)
+    wait_until(lambda: names(target, "user") == {"root", "shop", "legacy"} and "application user" not in warnings_of(target), target.sidecar.tail)
+    assert roles_of(target, "shop") == ["etcd-usher/ns/west/shop"]
+
+
+@pytest.mark.one_version
+def test_a_restore_applies_todays_list_to_a_backup_from_before_a_migration(bed, deploy, secret):  # noqa: F811
+    """The backup has the roles of another release, and a user that this one has never listed."""
+    pod, = with_users(bed.set(1, user="root", password_file=secret))
+    use_jwt(bed, [pod])
+    write_users(bed, {"shop": SHOP, "contractor": SHOP}, label="source")
+    west = deploy([pod], env={name: pod.env_extra[name] for name in ("USHER_USERS_FILE", "USHER_ENABLE_AUTH")}).start()
+    wait_for_shop(pod)
+    wait_until(lambda: allows(pod, "contractor:first-password", "put", "/shop/a", "1"), pod.sidecar.tail)
+    snapshot = restore.save_snapshot(west, "snapshot.db")
+    write_users(bed, {"shop": {**SHOP, "password": "second-password"}}, label="target")
+    wait_until(lambda: json.loads(west.record["users"])["former"] == ["contractor"], lambda: west.record)
+    patch(west, users=json.dumps({**json.loads(west.record["users"]), "former": []}))
+
+    assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == restore.COMPLETE
+    plain.HEADERS_OF.clear()
+    wait_for_shop(pod, "second-password")
+    wait_until(lambda: names(pod, "user") == {"root", "shop"}, pod.sidecar.tail)
+
+
+@pytest.mark.one_version
+def test_two_sites_with_the_same_label_change_only_their_own_users(bed, secret):  # noqa: F811
+    """So it is with one release name and advertise.peerUrl=https://$(POD_IP):2380. Both list `shop`, as in a migration."""
+    write_users(bed, {"shop": SHOP, "audit": SHOP}, label="same")
+    write_users(bed, {"shop": SHOP, "billing": SHOP}, "east", label="same")
+    west, = bed.grow(with_users(bed.set(1, user="root", password_file=secret)))
+    wait_for_shop(west)
+    east, = with_users([bed.pod("etcd-0", "east", join=[west], bootstrap="never", user="root", password_file=secret)], "east")
+    east.start_and_wait()
+    wait_until(lambda: "cluster-id" in bed.record("east").get("users", {}) and not bed.record()["users"]["sole-manager"], east.sidecar.tail)
+    assert names(west, "user") == {"root", "shop", "audit", "billing"}
+
+    write_users(bed, {"shop": {**SHOP, "password": "second-password"}}, label="same")
+    wait_until(lambda: "deleted the application user audit" in log_of(west), west.sidecar.tail)
+    write_users(bed, {"shop": SHOP, "billing": {**SHOP, "password": "third-password"}}, "east", label="same")
+    wait_until(lambda: "the user shop" in warnings_of(east), lambda: warnings_of(east))
+    assert "user-password-differs" in log_of(east)
+    assert allows(west, "shop:second-password", "get", "/shop/a") and allows(west, "billing:third-password", "get", "/shop/a")
+
+
+@pytest.mark.one_version
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_handwritten_file(bed, secret, encoding):  # noqa: F811
+    def save(**fields):
+        text = json.dumps({"users": {"shop": {"password": SHOP["password"], **fields}}}, indent=2)
+        (bed.folder / "new.json").write_bytes(text.replace("\n", "\r\n").encode(encoding))
+        (bed.folder / "new.json").replace(bed.folder / "west-users.json")
+    save(readWrite=["/shop/"])
+    pod, = bed.grow(with_users(bed.set(1, user="root", password_file=secret)))
+    wait_for_shop(pod)
+    for fields, cause in (({"readwrite": ["/shop/"]}, "`readwrite` is unknown"), ({"readWrite": [""]}, "prefix 1 of `readWrite` is empty"),
+                          ({"readWrite": ["/shop/", "/app/*"]}, "the user shop: /app/*")):
+        save(**fields)
+        wait_until(lambda cause=cause: cause in warnings_of(pod), lambda: warnings_of(pod))
+        assert allows(pod, "shop:first-password", "put", "/shop/a", "1")

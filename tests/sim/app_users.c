@@ -1,8 +1,10 @@
 /* Application users, added to the membership scenario (sim -u). The list in --users-file changes during the faults, and
- * each pod receives a new file at another time. The two StatefulSets have the same list, but different owners.
+ * each pod receives a new file at another time. The two StatefulSets have the same label, as if they had one name,
+ * unless they lack set records.
  *
  * The user `steady` is in every list, and must never lose its access. The user `manual` is listed too, but an
- * administrator created it, so it must never change. The user `changing` comes and goes. */
+ * administrator created it, so it must never change. The user `changing` comes and goes. Each site also lists a user
+ * of its own, which the other site must never delete. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,13 +12,18 @@
 #include "stubs/auth_store.h"
 
 enum { CHANGE_PERCENT = 5, DELIVERY_PERCENT = 10, SETTLE_MS = 90 * 1000, QUIET_MS = 70 * 1000, VARIANTS = 3 };
+enum { REFILL_MS = 5 * 60 * 1000 }; /* each member reads the set record that often */
+enum { OVERLAP_MS = 30 * 1000 };    /* an agent's time limit for one user */
 
 bool sim_has_users;
 
 static struct auth_store store;
 static unsigned edition = 1;      /* of the list */
 static unsigned delivered[SLOTS]; /* the edition that each pod has; 0 = no file */
-static bool steady_had_access;
+static bool steady_had_access, site_user_existed[2];
+static const char *const site_users[2] = {"only-west", "only-east"};
+static int64_t revoked_at_ms[SLOTS]; /* each agent's last request to revoke a prefix; 0 = none */
+static bool has_lost_claims;
 static bool changing_is_unfinished; /* it has had no role since it was added */
 
 /* --- The list --- */
@@ -27,7 +34,7 @@ static const char *changing_password(void) { return edition % 2 == 0 ? "even" : 
 /* Both cover the key /steady/key. */
 static const char *steady_prefix(void) { return edition % 2 == 0 ? "/steady/" : "/st"; }
 
-static const char *owner_of(int slot) { return pod_set(slot) == &sim_pods.sets[WEST] ? "west" : "east"; }
+static const char *site_user_of(int slot) { return site_users[pod_set(slot) == &sim_pods.sets[WEST] ? 0 : 1]; }
 
 void app_users_configure(int slot, struct settings *settings)
 {
@@ -39,9 +46,11 @@ static void deliver(int slot)
     const char *path = sim_pods.of[slot].settings.users_file;
     json_t *users = json_pack("{s:{s:s, s:[s]}, s:{s:s, s:[s]}}", "steady", "password", "steady", "readWrite",
                               steady_prefix(), "manual", "password", "listed", "readWrite", "/");
-    json_t *file = json_pack("{s:s, s:o}", "owner", owner_of(slot), "users", users);
+    const char *label = sim_pods.of[slot].settings.join.has_set_record ? "same" : site_user_of(slot);
+    json_t *file = json_pack("{s:s, s:o}", "owner", label, "users", users);
     char temporary[PATH_BYTES + 8];
 
+    json_object_set_new(users, site_user_of(slot), json_pack("{s:s}", "password", "site"));
     if (lists_changing())
         json_object_set_new(users, "changing",
                             json_pack("{s:s, s:[s]}", "password", changing_password(), "read", "/changing/"));
@@ -63,6 +72,8 @@ void app_users_tick(void)
             deliver(slot);
 }
 
+void app_users_note_old_record(void) { has_lost_claims = true; }
+
 /* --- etcd --- */
 void app_users_init(void)
 {
@@ -70,14 +81,44 @@ void app_users_init(void)
     auth_store_add_user(&store, "manual", "manual", "manual");
 }
 
+/* etcd has no compare-and-swap for roles. Two agents with different editions can revoke each other's prefixes, until
+ * one of them grants its own again. */
+static bool overlaps_other_agent(int slot)
+{
+    for (int other = 0; other < SLOTS; other++)
+        if (other != slot && revoked_at_ms[other] != 0 && sim_now_ms() - revoked_at_ms[other] < OVERLAP_MS)
+            return true;
+    return false;
+}
+
+/* A site without claims, as after the loss of its record, takes the users with its label for its own once it is alone.
+ */
+static bool may_go_by_label(int slot)
+{
+    const struct record_users *users = &pod_record_owner(slot)->record.users;
+
+    for (size_t i = 0; i < first_cluster->count; i++)
+        if (!first_cluster->members[i].is_learner && pod_set(first_cluster->members[i].slot) != pod_set(slot))
+            return false;
+    return !users->has_joined && !cluster_id_is_known(users->cluster);
+}
+
 static void check_safety(int slot, const char *path)
 {
     bool steady_has_access = strcmp(auth_store_password(&store, "steady"), "steady") == 0 &&
                              auth_store_access(&store, "steady", "/steady/key") == KEY_ACCESS_READ_WRITE;
 
-    if (steady_had_access && !steady_has_access)
+    if (strcmp(path, "/v3/auth/role/revoke") == 0)
+        revoked_at_ms[slot] = sim_now_ms();
+    if (steady_had_access && !steady_has_access && !overlaps_other_agent(slot))
         rules_broken("%s of slot %d has locked out a user that every list has", path, slot);
     steady_had_access = steady_has_access;
+    for (size_t i = 0; i < sizeof site_users / sizeof site_users[0]; i++) {
+        bool exists = auth_store_password(&store, site_users[i])[0] != '\0';
+        if (site_user_existed[i] && !exists && !may_go_by_label(slot))
+            rules_broken("%s of slot %d has deleted the user %s", path, slot, site_users[i]);
+        site_user_existed[i] = exists;
+    }
     if (strcmp(auth_store_password(&store, "manual"), "manual") != 0 ||
         !auth_store_has_role(&store, "manual", "manual") || auth_store_access(&store, "manual", "/") != KEY_ACCESS_NONE)
         rules_broken("%s of slot %d has changed an administrator's user", path, slot);
@@ -124,7 +165,7 @@ void app_users_request(void *self, const char *address, const char *path, const 
 }
 
 /* --- After the faults --- */
-/* An agent leaves the users of another owner alone, so only a cluster that has had one site must match the list. */
+/* An agent leaves the users of another site alone, so only a cluster that has had one site must match the list. */
 static bool has_had_one_site(void) { return first_cluster->voter_slots >> WEST_SLOTS == 0; }
 
 static bool changing_matches_list(void)
@@ -134,6 +175,9 @@ static bool changing_matches_list(void)
 
     if (strcmp(password, lists_changing() ? changing_password() : "") == 0)
         return access == (lists_changing() ? KEY_ACCESS_READ : KEY_ACCESS_NONE);
+    /* Known limitation: a user whose claim was lost may be another site's, so the agent only warns of it. */
+    if (has_lost_claims && !lists_changing() && !sim_pods.sets[WEST].record.users.is_sole_manager)
+        return true;
     /* Known limitation: an interrupted creation leaves a user without a role, which only its password can identify. */
     return changing_is_unfinished;
 }
@@ -149,6 +193,8 @@ void app_users_must_converge(void)
 {
     unsigned revision;
 
+    if (has_had_one_site() && sim_pods.sets[WEST].record.has_others) /* the record was lost, and lacks some members */
+        faults_pass_ms(REFILL_MS);
     faults_pass_ms(SETTLE_MS);
     if (!steady_had_access)
         rules_broken("a listed user has no access after %d s of calm", SETTLE_MS / 1000);

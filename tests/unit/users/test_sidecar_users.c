@@ -31,7 +31,9 @@ static struct {
     bool is_permanent;   /* no request gets a response */
     bool has_happened;
 } timeout;
-static const char *guarded_key; /* the user `app` must be able to write it after every request; NULL = none */
+static bool revokes_concurrently; /* another agent revokes what this one has just granted */
+static bool joins_at_role_list;   /* another site gets a voter, unnoticed by the sidecar */
+static const char *guarded_key;   /* the user `app` must be able to write it after every request; NULL = none */
 
 static void raw_request(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
                         struct plain_response *out)
@@ -47,13 +49,17 @@ static void raw_request(void *self, const char *address, const char *path, const
         bounded_text_done(&out->text);
         auth_store_time_out(out);
     }
+    if (revokes_concurrently && strcmp(path, "/v3/auth/role/revoke") == 0)
+        json_array_clear(json_object_get(etcd.roles, OUR_ROLE));
+    if (joins_at_role_list && strcmp(path, "/v3/auth/role/list") == 0)
+        fake.record.slot_count = 2;
     if (guarded_key != NULL && auth_store_access(&etcd, "app", guarded_key) != KEY_ACCESS_READ_WRITE)
         fail_msg("after %s, the user cannot write %s", path, guarded_key);
 }
 
 /* The job runs to its end as soon as it is started, unless the test lets it hang. */
 static bool (*start_fake_job)(void *, const struct job *, const char *const[], int64_t, struct usher_error *);
-static bool job_hangs;
+static bool job_hangs, has_record;
 
 static void keep_result(void *self, const char *line)
 {
@@ -73,9 +79,7 @@ static bool run_job(void *self, const struct job *job, const char *const argumen
     if (job_hangs)
         return true;
     memset(&admin, 0, sizeof admin);
-    fake.settings.operands[0] = arguments[0];
-    fake.settings.operand_count = arguments[0] != NULL ? 1 : 0;
-    admin_init(&admin, &fake.settings, &fake.world, NULL);
+    admin_init(&admin, &fake.settings, &fake.world, has_record ? &fake.store : NULL);
     admin.print = keep_result;
     fake.job.state = admin_run(&admin, &admin_apply_users_ops, &failure) == USHER_EXIT_DONE ? JOB_DONE : JOB_FAILED;
     fake.job.error = failure.text;
@@ -111,12 +115,14 @@ static void begin(const char *folder)
     start_fake_job = fake.world.jobs.start;
     fake.world.jobs.start = run_job;
     job_hangs = false;
+    has_record = true;
     snprintf(fake.settings.users_file, PATH_BYTES, "%s/users.json", folder);
     fake_world_sidecar(&fake, &sidecar);
     auth_store_done(&etcd);
     auth_store_init(&etcd);
     memset(&timeout, 0, sizeof timeout);
     guarded_key = NULL;
+    joins_at_role_list = revokes_concurrently = false;
 }
 
 static int set_up(void **state)
@@ -146,7 +152,8 @@ static unsigned run_pass_after(int64_t ms)
 /* The reason whose sentence starts the task's warning; REASON_UNKNOWN = there is no warning. */
 static enum reason warning(void)
 {
-    static const enum reason reasons[] = {REASON_USER_NOT_OURS, REASON_USER_PASSWORD_DIFFERS, REASON_USERS_NOT_APPLIED};
+    static const enum reason reasons[] = {REASON_USER_NOT_OURS, REASON_USER_PASSWORD_DIFFERS, REASON_USERS_NOT_APPLIED,
+                                          REASON_USER_NOT_LISTED, REASON_USER_PREFIX_WILDCARD};
     const char *text = sidecar.report.users_warning->text;
 
     for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++)
@@ -189,18 +196,19 @@ static void an_existing_user_is_changed_only_if_it_is_ours(void **state)
     } rows[] = {
         {"ours, with an old password", "old", OUR_ROLE, "secret", REASON_UNKNOWN, true, true},
         {"an interrupted creation", "secret", NULL, "secret", REASON_UNKNOWN, true, true},
-        {"another owner's, with our password", "secret", OTHER_ROLE, "secret", REASON_UNKNOWN, true, true},
-        {"another owner's, with its password", "old", OTHER_ROLE, "old", REASON_USER_PASSWORD_DIFFERS, true, false},
+        {"another label, with our password", "secret", OTHER_ROLE, "secret", REASON_UNKNOWN, true, false},
+        {"another label, with an old password", "old", OTHER_ROLE, "secret", REASON_UNKNOWN, true, false},
         {"no role, and another password", "old", NULL, "old", REASON_USER_NOT_OURS, true, false},
         {"an administrator's role", "secret", "manual", "secret", REASON_USER_NOT_OURS, true, false},
         {"the role root", "secret", "root", "secret", REASON_USER_NOT_OURS, true, false},
         {"unlisted, and ours", "old", OUR_ROLE, "", REASON_UNKNOWN, false, false},
-        {"unlisted, and another owner's", "old", OTHER_ROLE, "old", REASON_UNKNOWN, false, false},
+        {"unlisted, with another label", "old", OTHER_ROLE, "old", REASON_USER_NOT_LISTED, false, false},
         {"unlisted, with an administrator's role", "old", "manual", "old", REASON_UNKNOWN, false, false},
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        bool is_untouched = !rows[i].gets_our_role && rows[i].password_after[0] != '\0';
+        bool is_untouched =
+            rows[i].password_after[0] != '\0' && (rows[i].warning != REASON_UNKNOWN || !rows[i].is_listed);
 
         begin(*state);
         auth_store_add_user(&etcd, "app", rows[i].password, rows[i].role);
@@ -236,22 +244,210 @@ static void a_key_in_both_lists_stays_accessible_while_permissions_change(void *
     assert_app_is_applied();
 }
 
-static void another_owners_user_is_taken_over_once_all_voters_are_ours(void **state)
+static void a_prefix_that_another_agent_revokes_meanwhile_is_granted_again(void **state)
 {
     (void)state;
-    write_file("{'owner': 'other', 'users': {" APP "}}");
+    list_users("'app': {'password': 'secret', 'readWrite': ['/']}");
     run_pass();
-    guarded_key = "/app/key";
-    sidecar.usher.record.slot_count--;
+    revokes_concurrently = true;
     list_users(APP);
     run_pass();
-    assert_false(auth_store_has_role(&etcd, "app", OUR_ROLE));
-    assert_int_equal(run_pass_after(RECHECK_MS), 0);
+    assert_app_is_applied();
+}
 
-    sidecar.usher.record.slot_count++;
+static void the_event_says_how_to_end_open_watches(void **state)
+{
+    static const struct {
+        const char *list, *event;
+        bool ends_access;
+    } rows[] = {
+        {"'app': {'password': 'a', 'read': ['/a/']}", "created", false},
+        {"'app': {'password': 'a', 'read': ['/a/', '/b/']}", "updated", false},
+        {"'app': {'password': 'a', 'read': ['/b/']}", "revoked a prefix", true},
+        {"'app': {'password': 'b', 'read': ['/b/']}", "changed the password", true},
+        {"", "deleted", true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        list_users(rows[i].list);
+        run_pass();
+        assert_non_null(strstr(fake.last_event_text, rows[i].event));
+        assert_int_equal(strstr(fake.last_event_text, "kubectl rollout restart") != NULL, rows[i].ends_access);
+    }
+}
+
+/* --- Ownership --- */
+/* The third voter is ours, or belongs to another site. */
+static void set_other_site(bool has_voter)
+{
+    fake.record.slot_count = sidecar.usher.record.slot_count = has_voter ? 2 : 3;
+}
+
+/* Replaces the cluster with one that has no users yet. */
+static void restore(void)
+{
+    auth_store_done(&etcd);
+    auth_store_init(&etcd);
+    fake.record.cluster.value = ++fake.view.cluster.value;
+    sidecar.iteration.own.raft_term++;
+}
+
+static bool exists(const char *name) { return auth_store_password(&etcd, name)[0] != '\0'; }
+
+static void another_sites_user_is_taken_over_once_all_voters_are_ours(void **state)
+{
+    static const char *const roles[] = {OTHER_ROLE, OUR_ROLE};
+
+    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++) {
+        begin(*state);
+        fake.record.users.has_joined = true;
+        set_other_site(true);
+        auth_store_add_user(&etcd, "app", "secret", roles[i]);
+        list_users(APP);
+        run_pass();
+        list_users("'app': {'password': 'new', 'read': ['/app/']}");
+        run_pass();
+        assert_int_equal(warning(), REASON_USER_PASSWORD_DIFFERS);
+        assert_int_equal(etcd.revision, 0);
+
+        set_other_site(false);
+        run_pass();
+        assert_string_equal(auth_store_password(&etcd, "app"), "new");
+        assert_int_equal(auth_store_access(&etcd, "app", "/app/key"), KEY_ACCESS_READ);
+        assert_true(auth_store_has_role(&etcd, "app", roles[i]) && json_object_size(etcd.roles) == 1);
+    }
+}
+
+static void a_sole_manager_applies_its_list_to_any_backup(void **state)
+{
+    (void)state;
+    list_users(APP);
+    run_pass();
+    restore();
+    auth_store_add_user(&etcd, "app", "old", OTHER_ROLE);
+    auth_store_add_user(&etcd, "never-listed", "old", "etcd-usher/other/never-listed");
+    run_pass();
+    assert_string_equal(auth_store_password(&etcd, "app"), "secret");
+    assert_true(!exists("never-listed") && json_object_size(etcd.roles) == 1);
+}
+
+/* Both sites have the same label. */
+static void beside_another_site_only_claimed_users_change(void **state)
+{
+    (void)state;
+    set_other_site(true);
+    auth_store_add_user(&etcd, "theirs", "theirs", "etcd-usher/ours/theirs");
+    list_users("'app': {'password': 'old'}");
+    run_pass();
+    list_users(APP);
     run_pass();
     assert_app_is_applied();
-    assert_null(json_object_get(etcd.roles, OTHER_ROLE));
+    list_users("");
+    run_pass();
+    assert_true(!exists("app") && exists("theirs"));
+
+    auth_store_add_user(&etcd, "app", "theirs", OUR_ROLE); /* the other site lists it now */
+    list_users("");
+    run_pass();
+    assert_true(exists("app"));
+    assert_int_equal(warning(), REASON_UNKNOWN);
+}
+
+static void a_restore_at_one_of_several_sites_spares_the_others(void **state)
+{
+    (void)state;
+    list_users(APP ", 'removed': {'password': 'old'}");
+    run_pass();
+    list_users(APP);
+    run_pass();
+    set_other_site(true);
+    run_pass();
+
+    restore();
+    set_other_site(false);
+    auth_store_add_user(&etcd, "removed", "old", "etcd-usher/other/removed");
+    auth_store_add_user(&etcd, "theirs", "theirs", "etcd-usher/ours/theirs");
+    run_pass();
+    run_pass_after(RECHECK_MS);
+    assert_true(exists("app") && exists("theirs") && !exists("removed"));
+    assert_int_equal(warning(), REASON_USER_NOT_LISTED);
+    assert_non_null(strstr(fake.last_event_text, "the user theirs"));
+
+    set_other_site(true);
+    run_pass();
+    assert_int_equal(warning(), REASON_UNKNOWN);
+}
+
+static void a_site_that_joins_during_a_pass_keeps_its_users(void **state)
+{
+    (void)state;
+    list_users(APP);
+    run_pass();
+    auth_store_add_user(&etcd, "theirs", "theirs", "etcd-usher/other/theirs");
+    joins_at_role_list = true;
+    list_users(APP);
+    run_pass();
+    assert_true(exists("theirs"));
+}
+
+static void an_upgraded_site_claims_the_users_with_its_label(void **state)
+{
+    (void)state;
+    set_other_site(true);
+    auth_store_add_user(&etcd, "app", "secret", OUR_ROLE);
+    list_users("'app': {'password': 'secret'}");
+    run_pass();
+    assert_int_equal(etcd.revision, 0);
+    list_users("");
+    run_pass();
+    assert_false(exists("app"));
+}
+
+/* Until each member has refilled the record, some of our voters look like another site's. */
+static void a_lost_record_only_postpones_a_deletion(void **state)
+{
+    (void)state;
+    set_other_site(true);
+    auth_store_add_user(&etcd, "app", "secret", OUR_ROLE);
+    list_users("");
+    run_pass();
+    assert_true(exists("app"));
+    set_other_site(false);
+    run_pass();
+    assert_false(exists("app"));
+}
+
+static void without_a_record_the_label_decides(void **state)
+{
+    (void)state;
+    has_record = false;
+    auth_store_add_user(&etcd, "app", "old", OUR_ROLE);
+    auth_store_add_user(&etcd, "removed", "old", "etcd-usher/ours/removed");
+    auth_store_add_user(&etcd, "theirs", "theirs", "etcd-usher/other/theirs");
+    json_object_set_new(etcd.roles, "etcd-usher/ours/theirs", json_array());
+    list_users(APP);
+    run_pass();
+    assert_app_is_applied();
+    assert_true(exists("theirs") && !exists("removed") && json_object_size(etcd.roles) == 2);
+}
+
+static void nothing_changes_unless_the_record_can_be_used(void **state)
+{
+    bool *const faults[] = {&fake.record_is_unreadable, &fake.swap_fails};
+
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+        begin(*state);
+        *faults[i] = true;
+        list_users(APP);
+        run_pass();
+        run_pass_after(RETRY_MS);
+        assert_int_equal(etcd.revision, 0);
+        assert_non_null(strstr(fake.last_event_text, "set record"));
+        *faults[i] = false;
+        run_pass_after(RECHECK_MS);
+        assert_app_is_applied();
+    }
 }
 
 static void a_password_is_corrected_once_authentication_is_enabled(void **state)
@@ -339,7 +535,7 @@ static void begin_hanging_pass(const char *folder)
     job_hangs = true;
     list_users(APP);
     run_pass();
-    assert_string_equal(fake.job.command_line, "apply-users take-over");
+    assert_string_equal(fake.job.command_line, "apply-users");
     assert_int_equal(fake.job.stops, 0);
 }
 
@@ -366,15 +562,15 @@ static void a_pass_stops_if_another_agent_becomes_responsible(void **state)
     assert_true(fake.job.stops > 0);
 }
 
-static void a_takeover_stops_if_another_site_gets_a_voter(void **state)
+static void a_pass_restarts_if_another_site_gets_a_voter(void **state)
 {
     begin_hanging_pass(*state);
-    sidecar.usher.record.slot_count--;
+    set_other_site(true);
     run_pass();
     assert_true(fake.job.stops > 0);
     fake.job.state = JOB_DONE;
     run_pass();
-    assert_string_equal(fake.job.command_line, "apply-users");
+    assert_int_equal(fake.job.starts, 2);
 }
 
 static void a_job_that_keeps_crashing_is_reported(void **state)
@@ -440,7 +636,6 @@ static void a_missing_or_invalid_file_deletes_no_user(void **state)
     static const char *const files[] = {
         "",
         "{'owner': 'ours'}",
-        "{'users': {}}",
         "{'owner': 'ours', 'users': []}",
         "{'owner': 'ours', 'users': {}, 'users': {}}",
         "{'owner': 'ours', 'users': {'app': {'password': 'secret",
@@ -458,6 +653,52 @@ static void a_missing_or_invalid_file_deletes_no_user(void **state)
     }
 }
 
+static void a_mistake_in_the_file_changes_nothing_and_is_named(void **state)
+{
+    static const struct {
+        const char *file, *cause;
+    } rows[] = {
+        {"{'users': {'app': {'password': 'secret', 'readwrite': ['/app/']}}}", "the user app: the field `readwrite`"},
+        {"{'users': {'app': {'password': 'secret', 'readWrite': '/app/'}}}", "`readWrite` is not a list"},
+        {"{'users': {'app': {'password': 'secret', 'read': [1]}}}", "`read` is not a list"},
+        {"{'users': {'app': {'password': 1234}}}", "`password` is not a string"},
+        {"{'users': {'new': {'password': 'secret'}, 'app': 'secret'}}", "the user app: its entry"},
+        {"{'users': {}, 'app': {'password': 'secret'}}", "the field `app`"},
+        {"{'users': {}, 'owner': 1}", "`owner`"},
+        {"{'users': {\n'app': {'password': secret}}}", "line 2"},
+    };
+
+    (void)state;
+    list_users(APP);
+    run_pass();
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        write_file(rows[i].file);
+        assert_int_equal(run_pass() + run_pass_after(RETRY_MS), 0);
+        if (strstr(fake.last_event_text, rows[i].cause) == NULL || strstr(fake.last_event_text, "secret") != NULL)
+            fail_msg("%s: %s", rows[i].cause, fake.last_event_text);
+    }
+}
+
+static void the_owner_is_optional_and_a_list_may_be_null(void **state)
+{
+    (void)state;
+    write_file("\xef\xbb\xbf{'users':\r\n{'app': {'name': 'app', 'password': 'p', 'read': null, 'readWrite': ['/']}}}");
+    run_pass();
+    assert_true(auth_store_has_role(&etcd, "app", "etcd-usher/default/app"));
+}
+
+static void a_wildcard_is_applied_literally_and_reported(void **state)
+{
+    (void)state;
+    list_users("'app': {'password': 'secret', 'readWrite': ['/other/'], 'read': ['/app/*']}");
+    run_pass();
+    assert_int_equal(auth_store_access(&etcd, "app", "/other/key"), KEY_ACCESS_READ_WRITE);
+    assert_int_equal(auth_store_access(&etcd, "app", "/app/*"), KEY_ACCESS_READ);
+    assert_int_equal(warning(), REASON_USER_PREFIX_WILDCARD);
+    assert_non_null(strstr(fake.last_event_text, "the user app: /app/*"));
+    assert_int_equal(run_pass_after(RECHECK_MS), 0);
+}
+
 static void an_invalid_entry_does_not_block_the_next_user(void **state)
 {
     static const char *const lists[] = {
@@ -465,7 +706,6 @@ static void an_invalid_entry_does_not_block_the_next_user(void **state)
         "'bad': {'read': ['/']}, " APP,
         "'bad': {'password': ''}, " APP,
         "'bad': {'password': 'p', 'read': ['']}, " APP,
-        "'bad': {'password': 'p', 'readWrite': [1]}, " APP,
     };
 
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
@@ -488,18 +728,31 @@ int main(void)
         TEST(an_existing_user_is_changed_only_if_it_is_ours),
         TEST(an_unlisted_user_with_the_role_root_loses_only_our_role),
         TEST(a_key_in_both_lists_stays_accessible_while_permissions_change),
-        TEST(another_owners_user_is_taken_over_once_all_voters_are_ours),
+        TEST(a_prefix_that_another_agent_revokes_meanwhile_is_granted_again),
+        TEST(the_event_says_how_to_end_open_watches),
+        TEST(another_sites_user_is_taken_over_once_all_voters_are_ours),
+        TEST(a_sole_manager_applies_its_list_to_any_backup),
+        TEST(beside_another_site_only_claimed_users_change),
+        TEST(a_restore_at_one_of_several_sites_spares_the_others),
+        TEST(a_site_that_joins_during_a_pass_keeps_its_users),
+        TEST(an_upgraded_site_claims_the_users_with_its_label),
+        TEST(a_lost_record_only_postpones_a_deletion),
+        TEST(without_a_record_the_label_decides),
+        TEST(nothing_changes_unless_the_record_can_be_used),
         TEST(a_password_is_corrected_once_authentication_is_enabled),
         TEST(only_a_new_file_or_term_starts_a_pass_and_that_changes_nothing),
         TEST(only_a_responsible_agent_sends_requests),
         TEST(a_refusal_is_reported_once_and_checked_every_minute),
         TEST(a_new_file_stops_the_pass_and_waits_for_its_end),
         TEST(a_pass_stops_if_another_agent_becomes_responsible),
-        TEST(a_takeover_stops_if_another_site_gets_a_voter),
+        TEST(a_pass_restarts_if_another_site_gets_a_voter),
         TEST(a_job_that_keeps_crashing_is_reported),
         TEST(the_next_pass_repairs_a_timeout_at_any_request),
         TEST(the_second_failure_warns_and_slows_the_retries),
         TEST(a_missing_or_invalid_file_deletes_no_user),
+        TEST(a_mistake_in_the_file_changes_nothing_and_is_named),
+        TEST(the_owner_is_optional_and_a_list_may_be_null),
+        TEST(a_wildcard_is_applied_literally_and_reported),
         TEST(an_invalid_entry_does_not_block_the_next_user),
     };
     return cmocka_run_group_tests_name("sidecar_users", tests, NULL, NULL);

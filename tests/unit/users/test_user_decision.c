@@ -1,5 +1,4 @@
-/* The table of agent/users/rules/README.md, Application users. Each row is checked with every value of the facts that
- * it leaves open. */
+/* The tables of agent/users/rules/README.md. The first row that fits a combination of facts decides it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,64 +8,101 @@
 
 #include "users/rules/user_decision.h"
 
-enum { ANY = -1 };
+/* The facts that are true or false. */
+enum {
+    LISTED = 1 << 0,
+    LABEL = 1 << 1,
+    ALONE = 1 << 2,
+    RECORD = 1 << 3,
+    FIRST_PASS = 1 << 4,
+    RESTORED = 1 << 5,
+    SOLE = 1 << 6,
+    JOINED = 1 << 7,
+    PASSWORD_MATCHES = 1 << 8,
+    PASSWORD_DIFFERS = 1 << 9,
+    HELD = 1 << 10,
+    FORMER = 1 << 11,
+    COMBINATIONS = 1 << 12,
+    OURS = COMBINATIONS, /* follows from the others */
+};
+
+enum { ANY_ORIGIN = -1 };
+
+static const struct {
+    unsigned with, without;
+} ours_rows[] = {
+    {HELD, 0},
+    {LABEL, RECORD},
+    {LISTED | ALONE, 0},
+    {LISTED | FORMER, PASSWORD_DIFFERS},
+    {LISTED | LABEL, PASSWORD_DIFFERS | JOINED},
+    {FORMER | RESTORED, LISTED},
+    {ALONE | SOLE, LISTED},
+    {ALONE | FIRST_PASS | LABEL, LISTED | JOINED},
+};
 
 static const struct row {
     const char *name;
-    enum user_origin origin;
-    int is_listed, password_matches, has_only_our_voters;
+    int origin;
+    unsigned with, without;
     enum user_action action;
 } rows[] = {
-    {"etcd did not respond", USER_ORIGIN_UNKNOWN, ANY, ANY, ANY, USER_LEAVE},
-    {"missing", USER_ABSENT, true, ANY, ANY, USER_CREATE},
-    {"ours", USER_OURS, true, TRI_YES, ANY, USER_UPDATE},
-    {"ours, authentication is disabled", USER_OURS, true, TRI_UNKNOWN, ANY, USER_UPDATE},
-    {"ours, with another password", USER_OURS, true, TRI_NO, ANY, USER_SET_PASSWORD},
-    {"interrupted creation", USER_WITHOUT_ROLES, true, TRI_YES, ANY, USER_UPDATE},
-    {"no roles, another password", USER_WITHOUT_ROLES, true, TRI_NO, ANY, USER_REFUSE_FOREIGN},
-    {"no roles, unknown password", USER_WITHOUT_ROLES, true, TRI_UNKNOWN, ANY, USER_REFUSE_FOREIGN},
-    {"foreign", USER_FOREIGN, true, ANY, ANY, USER_REFUSE_FOREIGN},
-    {"the other owner has left", USER_OF_OTHER_OWNER, true, TRI_YES, true, USER_UPDATE},
-    {"the other owner may run", USER_OF_OTHER_OWNER, true, TRI_YES, false, USER_AWAIT_OWNER},
-    {"other owner, unknown password", USER_OF_OTHER_OWNER, true, TRI_UNKNOWN, ANY, USER_AWAIT_OWNER},
-    {"other owner, another password", USER_OF_OTHER_OWNER, true, TRI_NO, ANY, USER_REFUSE_PASSWORD},
-    {"unlisted, ours", USER_OURS, false, ANY, ANY, USER_DELETE},
-    {"unlisted, missing", USER_ABSENT, false, ANY, ANY, USER_DELETE_ROLE},
-    {"unlisted, no roles", USER_WITHOUT_ROLES, false, ANY, ANY, USER_DELETE_ROLE},
-    {"unlisted, foreign", USER_FOREIGN, false, ANY, ANY, USER_DELETE_ROLE},
-    {"unlisted, other owner", USER_OF_OTHER_OWNER, false, ANY, ANY, USER_DELETE_ROLE},
+    {"etcd did not respond", USER_ORIGIN_UNKNOWN, 0, 0, USER_LEAVE},
+    {"missing", USER_ABSENT, LISTED, 0, USER_CREATE},
+    {"ours, with another password", USER_MANAGED, LISTED | OURS | PASSWORD_DIFFERS, 0, USER_SET_PASSWORD},
+    {"ours", USER_MANAGED, LISTED | OURS, 0, USER_UPDATE},
+    {"another site's, with another password", USER_MANAGED, LISTED | PASSWORD_DIFFERS, 0, USER_REFUSE_PASSWORD},
+    {"another site's", USER_MANAGED, LISTED, 0, USER_LEAVE},
+    {"interrupted creation", USER_WITHOUT_ROLES, LISTED | PASSWORD_MATCHES, 0, USER_UPDATE},
+    {"an administrator's", ANY_ORIGIN, LISTED, 0, USER_REFUSE_FOREIGN},
+    {"unlisted, ours", USER_MANAGED, OURS, 0, USER_DELETE},
+    {"unlisted, our role without its user", ANY_ORIGIN, OURS, 0, USER_DELETE_ROLE},
+    {"unlisted, of a site without voters", USER_MANAGED, ALONE, 0, USER_REFUSE_DELETE},
+    {"unlisted, perhaps older than the claims", USER_MANAGED, FIRST_PASS | LABEL, JOINED, USER_POSTPONE},
+    {"unlisted, another site's", ANY_ORIGIN, 0, 0, USER_LEAVE},
 };
 
-static bool fits(int wanted, int value) { return wanted == ANY || wanted == value; }
+static bool fits(unsigned bits, unsigned with, unsigned without) { return (bits & (with | without)) == with; }
 
-static void check(const struct user_facts *facts)
+static struct user_facts facts_of(int origin, unsigned bits)
 {
-    size_t matches = 0;
+    struct user_facts facts = {.site = {.has_only_our_voters = fits(bits, ALONE, 0),
+                                        .has_record = fits(bits, RECORD, 0),
+                                        .is_first_pass = fits(bits, FIRST_PASS, 0),
+                                        .is_after_restore = fits(bits, RESTORED, 0),
+                                        .is_sole_manager = fits(bits, SOLE, 0),
+                                        .has_joined = fits(bits, JOINED, 0)},
+                               .origin = (enum user_origin)origin,
+                               .is_listed = fits(bits, LISTED, 0),
+                               .has_our_label = fits(bits, LABEL, 0)};
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct row *row = &rows[i];
-        if (row->origin != facts->origin || !fits(row->is_listed, facts->is_listed) ||
-            !fits(row->password_matches, (int)facts->password_matches) ||
-            !fits(row->has_only_our_voters, facts->has_only_our_voters))
-            continue;
-        matches++;
-        if (user_decide(facts) != row->action)
-            fail_msg("%s: action %d, expected %d", row->name, (int)user_decide(facts), (int)row->action);
-    }
-    assert_int_equal(matches, 1);
+    if ((bits & (PASSWORD_MATCHES | PASSWORD_DIFFERS)) != 0)
+        facts.password_matches = fits(bits, PASSWORD_MATCHES, 0) ? TRI_YES : TRI_NO;
+    if ((bits & (HELD | FORMER)) != 0)
+        facts.claim = fits(bits, HELD, 0) ? CLAIM_HELD : CLAIM_FORMER;
+    return facts;
+}
+
+static void check(int origin, unsigned bits)
+{
+    const struct user_facts facts = facts_of(origin, bits);
+    const struct row *row = rows;
+
+    for (size_t i = 0; i < sizeof ours_rows / sizeof ours_rows[0]; i++)
+        bits |= fits(bits, ours_rows[i].with, ours_rows[i].without) ? OURS : 0;
+    while ((row->origin != ANY_ORIGIN && row->origin != origin) || !fits(bits, row->with, row->without))
+        row++;
+    if (user_decide(&facts) != row->action)
+        fail_msg("%s (facts %#x): action %d, expected %d", row->name, bits, (int)user_decide(&facts), (int)row->action);
 }
 
 static void every_combination_of_facts_follows_its_row(void **state)
 {
-    const enum tri passwords[] = {TRI_UNKNOWN, TRI_NO, TRI_YES};
-
     (void)state;
-    for (int origin = USER_ORIGIN_UNKNOWN; origin <= USER_OF_OTHER_OWNER; origin++)
-        for (unsigned bits = 0; bits < 4 * 3; bits++)
-            check(&(struct user_facts){.origin = (enum user_origin)origin,
-                                       .is_listed = (bits & 1) != 0,
-                                       .has_only_our_voters = (bits & 2) != 0,
-                                       .password_matches = passwords[bits / 4]});
+    for (int origin = USER_ORIGIN_UNKNOWN; origin <= USER_MANAGED; origin++)
+        for (unsigned bits = 0; bits < COMBINATIONS; bits++)
+            if (!fits(bits, HELD | FORMER, 0) && !fits(bits, PASSWORD_MATCHES | PASSWORD_DIFFERS, 0))
+                check(origin, bits);
 }
 
 int main(void)
