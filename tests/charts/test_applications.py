@@ -1,9 +1,11 @@
 """`auth.users` and `tls.publishCa`, as rendered, and in the values of a migration's target."""
 import json
+import re
 
 import charts
 import pytest
 from test_production import PRODUCTION
+from test_rendered import notes  # noqa: F401 (a fixture)
 from test_values_of_production import encoded, job_settings, sites  # noqa: F401 (sites is a fixture)
 
 
@@ -33,7 +35,7 @@ def test_the_job_may_read_only_named_secrets():
     assert names == [["mine"], ["etcd-users", "etcd-user-shop"]]
 
 
-def test_each_site_is_another_owner():
+def test_the_label_differs_between_most_sites():
     owners = [owner_of(), owner_of("-n", "other"), owner_of(release="etcd-b"), owner_of("--set", "ordinals.start=3"),
               owner_of("--set", "advertise.peerUrl=https://$(POD_NAME).east:2380")]
     assert len(set(owners)) == len(owners)
@@ -51,6 +53,16 @@ def test_each_site_is_another_owner():
 ])
 def test_refusals(words, expected):
     assert expected in charts.refusal(*words)
+
+
+def test_the_notes_name_a_wildcard(notes):  # noqa: F811
+    text = notes(*PRODUCTION, *users({"name": "shop", "readWrite": ["/shop/", "/app/*"]}, {"name": "audit", "read": ["*"], "readWrite": None}))
+    assert re.findall(r'WARNING: the prefix "(.*)" of the user (\w+)', text) == [("/app/*", "shop"), ("*", "audit")]
+
+
+@pytest.mark.parametrize("ttl, warns", [("5m", True), ("8760h", False)])
+def test_the_notes_name_the_lifetime_that_reuse_values_keeps(notes, ttl, warns):  # noqa: F811
+    assert ("WARNING: auth.jwt.ttl" in notes(*PRODUCTION, "--set", f"auth.jwt.enabled=true,auth.jwt.ttl={ttl}")) == warns
 
 
 def test_the_target_of_a_migration_gets_the_users_and_their_passwords(sites):  # noqa: F811

@@ -8,7 +8,7 @@ from test_api_server import helm, namespace  # noqa: F401 (namespace is a fixtur
 from test_production import PRODUCTION, job_arguments
 from test_upgrade_checks import Running
 
-FLAG = "--auth-token=jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl=5m"
+FLAG = "--auth-token=jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl=8760h"
 JOIN = "join.endpoints={https://west:2379}"
 
 
@@ -20,7 +20,7 @@ def token_flags(pod):
     ("replicaCount=3", [], None),
     (JOIN, [], None),
     ("auth.jwt.enabled=true", [FLAG], "etcd-jwt"),
-    ("auth.jwt.enabled=true,auth.jwt.ttl=1h30m,auth.jwt.existingSecret=own", [FLAG.replace("5m", "1h30m")], "own"),
+    ("auth.jwt.enabled=true,auth.jwt.ttl=1h30m,auth.jwt.existingSecret=own", [FLAG.replace("8760h", "1h30m")], "own"),
     ("auth.jwt=null", [], None),
     ("auth.jwt.enabled=true,auth.enabled=false,auth.autoEnable=false", [], None),
 ])

@@ -23,8 +23,8 @@ delete the last user that is removed from it. */}}
 {{- end }}
 {{- end }}
 
-{{- /* Names this release in the roles that its agents create. Sites may share a namespace and a name, but not their peer URLs. The scheme and
-the port are left out, because enabling TLS changes them. */}}
+{{- /* The label in the names of the roles that this release creates. Two sites can have the same one. It must not change, because agents up to
+efef1dad recognize their users by it. */}}
 {{- define "etcd.usersOwner" -}}
 {{- $hosts := regexReplaceAll "https?://|:[0-9]+" (tpl (include "etcd.peerUrl" .) .) "" }}
 {{- printf "%s/%s/%s" .Release.Namespace (include "etcd.fullname" .) (print $hosts " " (int .Values.ordinals.start) | sha256sum | trunc 8) }}
@@ -82,6 +82,24 @@ auth.users is too large: as JSON, it must be below 16 KiB. Use fewer or shorter 
 {{- end }}
 {{- if and .Values.tls.publishCa (not .Values.tls.client.enabled) }}
 tls.publishCa needs tls.client.enabled
+{{- end }}
+{{- end }}
+
+{{- /* Warnings for the notes. Such a prefix is not refused, because etcd accepts it, and the user's other prefixes work. */}}
+{{- define "etcd.applicationWarnings" -}}
+{{- range $user := .Values.auth.users }}
+{{- range concat (.readWrite | default list) (.read | default list) }}
+{{- if hasSuffix "*" . }}
+
+WARNING: the prefix {{ quote . }} of the user {{ $user.name }} ends with *, which etcd does not treat as a wildcard. Remove the *: the prefix /app/ covers
+every key that starts with /app/.
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if and (include "etcd.usesJwt" .) (eq (dig "jwt" "ttl" "" .Values.auth) "5m") }}
+
+WARNING: auth.jwt.ttl is 5m. A client that does not log in again loses its leases five minutes after its login. To prevent that, upgrade with
+auth.jwt.ttl=8760h (docs/security.md, "JWT tokens").
 {{- end }}
 {{- end }}
 

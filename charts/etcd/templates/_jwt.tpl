@@ -33,9 +33,10 @@ the Go client do. */}}
 
 {{- define "etcd.generatesJwtKey" -}}{{ if and (include "etcd.usesJwt" .) (not (include "etcd.ownJwtSecret" .)) }}true{{ end }}{{- end }}
 
-{{- /* Only the members verify tokens, and all of them sign, so a key pair would gain nothing over HS256. */}}
+{{- /* Only the members verify tokens, and all of them sign, so a key pair would gain nothing over HS256. The lifetime is long,
+because etcd checks the token at each renewal of a lease, and never extends it. */}}
 {{- define "etcd.jwtFlag" -}}
---auth-token=jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl={{ dig "jwt" "ttl" "5m" .Values.auth }}
+--auth-token=jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl={{ dig "jwt" "ttl" "8760h" .Values.auth }}
 {{- end }}
 
 {{- /* One line for each problem. */}}
