@@ -48,6 +48,18 @@ def logs_in(walk, user, password):
     return done.returncode == 0
 
 
+def start_watcher(walk):
+    """Starts a copy of the application's pod, which keeps its credentials."""
+    spec = json.loads(type_line(walk, "kubectl get deployment shop -o jsonpath='{.spec.template.spec}'"))
+    (walk.folder / "watcher.json").write_text(json.dumps({"spec": {**spec, "restartPolicy": "Never"}}))
+    type_line(walk, 'kubectl run watcher --restart=Never --image=unused --overrides="$(cat watcher.json)" && kubectl wait --for=condition=Ready pod/watcher')
+
+
+def receives(walk, watcher, value):
+    type_line(walk, f"kubectl exec etcd-0 -c etcd -- etcdctl put /shop/order {value}")
+    return value in type_line(walk, f"kubectl logs {watcher}")
+
+
 def test_from_a_default_install(town, namespace, tmp_path):
     walk, release = start(town, namespace, tmp_path)
     walk.run("1. Add the user")
@@ -74,12 +86,18 @@ def test_from_the_production_values(town, namespace, tmp_path):
 
     walk.run("Change a password")
     assert logs_in(walk, "shop", secret(release, "etcd-user-shop")["ETCDCTL_PASSWORD"]) and not logs_in(walk, "shop", first["ETCDCTL_PASSWORD"])
+    start_watcher(walk)
     walk.run("Change credentials without downtime")
     assert "etcd-user-shop," not in walk.run("Remove a user")
     type_line(walk, "kubectl annotate pods --all --overwrite users-changed=again")  # spares the kubelet's delay
-    town.wait(lambda: type_line(walk, "kubectl exec etcd-0 -c etcd -- etcdctl user list").split() == ["root", "shop-2"], "the user is deleted", 180, 3)
-    assert "hello" in type_line(walk, "kubectl exec deployment/shop -- etcdctl get /shop/greeting")
-    assert release.uids() == pods and not release.events("UserNotApplied")
+    town.wait(lambda: "deleted the application user shop" in walk.run("End existing access / Confirm the change"), "the user is deleted", 180, 3)
+    assert type_line(walk, "kubectl exec etcd-0 -c etcd -- etcdctl user list").split() == ["root", "shop-2"]
+    assert release.uids() == pods
+    town.wait(lambda: receives(walk, "watcher", "after-the-removal"), "etcd keeps the watch open", 60, 1)
+
+    walk.run("End existing access / Restart etcd")
+    town.wait(lambda: receives(walk, "deployment/shop", "after-the-restart"), "the remaining user's watch has reconnected", 120, 1)
+    assert not receives(walk, "watcher", "after-the-restart") and not release.events("UserNotApplied")
 
 
 def test_a_migration_with_production_values(town, namespace, tmp_path):
@@ -95,10 +113,10 @@ def test_a_migration_with_production_values(town, namespace, tmp_path):
     assert secret(source, "etcd-b-user-shop")["ETCDCTL_PASSWORD"] == secret(source, "etcd-user-shop")["ETCDCTL_PASSWORD"]
     type_line(walk, "sed 's/etcd-user-shop/etcd-b-user-shop/' shop.yaml | kubectl apply -f - && kubectl rollout status deployment/shop")
 
-    def owners():
-        return re.findall(r"/([^/]+)/[0-9a-f]{8}/shop", type_line(walk, "kubectl exec etcd-b-0 -c etcd -- etcdctl user get shop"))
-    assert owners() == ["etcd"]
+    def claims():
+        return json.loads(town.get("configmap", "etcd-b-usher", "-n", namespace)["data"]["users"])
+    assert claims()["joined"] and not claims()["managed"]
     type_line(walk, f"{migrate} --clients=moved")
-    town.wait(lambda: owners() == ["etcd-b"], "the target has taken the user over", 120, 2)
+    town.wait(lambda: claims()["managed"] == ["shop"] and claims()["sole-manager"], "the target has taken the user over", 120, 2)
     assert "hello" in type_line(walk, "kubectl exec deployment/shop -- etcdctl get /shop/greeting")
     assert not source.events("UserNotApplied")

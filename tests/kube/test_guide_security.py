@@ -48,6 +48,17 @@ def test_a_release_switches_to_jwt(cluster, s3_url):  # noqa: F811
     cluster.type("helm test etcd")
 
 
+def test_the_jwt_key_is_replaced(cluster, s3_url):  # noqa: F811
+    install_with_backups(cluster, s3_url, "replicaCount=3")
+    release, key = cluster.release, cluster.secret("etcd-jwt", "jwt.key")
+    pods = release.uids()
+    with cluster.writing("replace the JWT key"):
+        cluster.guide(GUIDE).run("Replace the JWT key")
+    assert cluster.secret("etcd-jwt", "jwt.key") != key and release.uids() != pods
+    assert uses_jwt(release) == [True] * 3 and not release.events("RestartHoldExpired")
+    wait_for_backup(release)
+
+
 def test_the_password_of_root_is_changed(cluster, s3_url):  # noqa: F811
     install_with_backups(cluster, s3_url, "replicaCount=3")
     walk, release, old = cluster.guide(GUIDE), cluster.release, client.ROOT_PASSWORD[0]
