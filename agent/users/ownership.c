@@ -7,7 +7,7 @@
 #include "usher/member/join/observe.h"
 
 /* All voters of a site may write the record at once. */
-enum { POLL_MS = 20 * 1000, WRITE_ATTEMPTS = 4 };
+enum { POLL_MS = 30 * 1000, POLL_AGAIN_MS = 500, WRITE_ATTEMPTS = 4 };
 
 /* A change of the record's key `users`. Zeroed fields change nothing. */
 struct edit {
@@ -88,15 +88,22 @@ static bool write_edit(const struct ownership_state *state, const struct edit *e
     return false;
 }
 
+/* One poll can fail while etcd is slow to check the agent's password. */
 static bool read_members(struct usher *usher, struct usher_error *err)
 {
+    const struct world *world = usher->world;
     struct poll_request request = {.first_linearizable_read_is_enough = true, .includes_own = true};
+    struct deadline by = deadline_in_ms(POLL_MS);
 
     observe_add_address(&request, usher->settings->local_endpoint, false);
-    if (!usher->world->etcd.poll(usher->world->self, &request, deadline_in_ms(POLL_MS), &usher->view, err))
-        return usher_error_wrap(err, "cannot read the member list");
-    return usher->view.live == LIVE_REACHABLE ||
-           usher_error_set(err, "cannot read the member list: the local etcd served no linearizable read");
+    do {
+        if (!world->etcd.poll(world->self, &request, by, &usher->view, err))
+            return usher_error_wrap(err, "cannot read the member list");
+        if (usher->view.live == LIVE_REACHABLE)
+            return true;
+    } while (!world->clock.is_stopping(world->self) && !world->clock.wait(world->self, deadline_in_ms(POLL_AGAIN_MS)) &&
+             !deadline_is_over(by));
+    return usher_error_set(err, "cannot read the member list: the local etcd served no linearizable read");
 }
 
 /* The record is read last, so that it has each of our members that the list has. */
