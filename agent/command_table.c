@@ -457,9 +457,8 @@ const struct command command_table[] = {
      .group = jobs,
      .summary = "make etcd's application users match --users-file",
      .description = "Create, update and delete application users through the local etcd, until they match "
-                    "--users-file. With take-over, also adopt the users of another owner that have the same password. "
-                    "The sidecar runs this whenever the file changes.",
-     .usage = "[FLAGS] [take-over]",
+                    "--users-file. The sidecar runs this whenever the file changes.",
+     .usage = "[FLAGS]",
      .examples = "etcd-usher apply-users --users-file=/etc/etcd/users.json",
      .settings = SETTINGS_FOR_APPLY_USERS,
      .flags = "users-file"},

@@ -323,7 +323,7 @@ const struct setting settings_table[] = {
      TEXT(set_record),
      NULL,
      "RECORD",
-     FOR_SET | FOR_ADMIN | FOR_SNAPSHOT | FOR_IMPORT | FOR_UNDELETE | FOR_SHIP},
+     FOR_SET | FOR_ADMIN | FOR_SNAPSHOT | FOR_IMPORT | FOR_UNDELETE | FOR_SHIP | FOR_APPLY_USERS},
     {"expect-cluster-id", {NULL}, CUSTOM(set_expected_cluster), NULL, "HEX", FOR_AGENT},
     {"leave", {NULL}, ENUM(leave, leave_policies), NULL, "POLICY", FOR_AGENT},
     {"leave-timeout", {NULL}, DURATION(leave_timeout_ms), "25s", "DURATION", FOR_PLAN},

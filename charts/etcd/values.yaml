@@ -468,8 +468,8 @@ auth:
     enabled: false
     # Secret with the signing key (HS256) in `jwt.key`. Empty: create a Secret with a random key
     existingSecret: ""
-    # Lifetime of a token, in minutes or hours
-    ttl: 5m
+    # Lifetime of a token, in minutes or hours. A client that does not log in again loses its leases when its token expires
+    ttl: 8760h
 
 metrics:
   # Serve etcd's metrics on a separate port, without TLS. The agent's metrics are always served, on `ports.usher`

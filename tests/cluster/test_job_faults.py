@@ -300,7 +300,6 @@ def test_the_pod_stays_ready_while_the_auth_jobs_hang(bed):
     ("ship --snapshot-changes=1s LOCATION zz 1", "CLUSTER_ID: expected a hexadecimal ID"),
     ("ship --snapshot-changes=1s LOCATION c1 1x", "REVISION: expected a number"),
     ("apply-users", "expected --users-file"),
-    ("apply-users --users-file=users.json extra", "no argument except take-over"),
     ("enable-auth", "missing --user and --password-file"),
     ("enable-auth extra", 'unexpected argument "extra"'),
 ])

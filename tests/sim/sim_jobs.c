@@ -44,6 +44,8 @@ static bool start(void *self, const struct job *job, const char *const arguments
     *command = command_start(caller->slot, is_snapshot ? &admin_snapshot_ops : &admin_apply_users_ops);
     for (; *arguments != NULL && (*arguments)[0] != '-'; arguments++)
         command_add_word(*command, *arguments);
+    if (!(*command)->settings.join.has_set_record)
+        (*command)->store = (struct record_store){0};
     (*command)->settings.is_scheduled = is_snapshot;
     return true;
 }

@@ -117,6 +117,7 @@ static void restore_old_record(struct sim_set *set)
         return;
     rules_fault("a set record of another day is put back");
     set->record = *kept;
+    app_users_note_old_record();
     set->record_writes++;
 }
 

@@ -140,7 +140,7 @@ bool kube_record_from_json(const json_t *config_map, struct set_record *out, str
 /* Stores each key of the document as text, and deletes keys that are no longer set. */
 static bool put_data(json_t *config_map, json_t *document)
 {
-    static const char *const optional[] = {"cluster-id", "claim", "permit", "replaced", "restore", "snapshot"};
+    static const char *const optional[] = {"cluster-id", "claim", "permit", "replaced", "restore", "snapshot", "users"};
     json_t *data = json_object_get(config_map, "data"), *value;
     const char *key;
     bool is_put = true;
