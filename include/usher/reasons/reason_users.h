@@ -7,7 +7,7 @@
       "choose another name in auth.users. Or run `etcdctl user delete NAME`, which locks out its present clients; "    \
       "the agent then creates it (docs/applications.md)")                                                              \
     X(681, USER_PASSWORD_DIFFERS, "user-password-differs", "Application users",                                        \
-      "an application user was left unchanged: it has another password, and another site may manage it",               \
+      "an application user with another password was left unchanged: another site may manage it",                      \
       "put that password into this release's Secret for the user, or list the user at one site only. If no other "     \
       "site "                                                                                                          \
       "lists it, run `etcdctl user delete NAME`; the agent then creates it (docs/applications.md)")                    \
