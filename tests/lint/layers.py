@@ -21,9 +21,9 @@ TABLES = ["agent/command_table.c", "agent/sidecar/task_table.c"]
 TOP = ["sidecar", "."]
 
 PURE = ["reasons/*", "net/*", "cluster/*", "*/rules/*"]
-PURE_SYSTEM_HEADERS = {"stdbool.h", "stdint.h", "stddef.h", "string.h", "assert.h", "limits.h"}
+PURE_SYSTEM_HEADERS = {"stdbool.h", "stdint.h", "stddef.h", "string.h", "assert.h", "limits.h", "arpa/inet.h"}
 # The launcher links only libc, and the sources of these headers.
-LAUNCHER_MAY_INCLUDE = {"net/url.h", "cluster/duration.h", "cluster/version.h", "cluster/etcd_flags.h"}
+LAUNCHER_MAY_INCLUDE = {"net/url.h", "net/proxy.h", "cluster/duration.h", "cluster/version.h", "cluster/etcd_flags.h"}
 # This code runs in the simulator, so it reaches etcd and Kubernetes only through `struct world`. Entry points create that.
 SIMULATED = ["member/*", "admin/*", "restore/*", "maintain/*", "migrate/*", "import/*", "*_task.c"]
 ENTRY_POINTS = "*_command.c"

@@ -219,7 +219,7 @@ static struct restart_decision transfer_leader(const struct restart_facts *facts
  * another. */
 static int64_t in_service_for_ms(const struct restart_facts *facts)
 {
-    enum { KUBE_PROXY_SYNC_MS = 1000 };
+    enum { KUBE_PROXY_SYNC_MS = 1000 }; /* its default minSyncPeriod */
     const struct stateful_set_facts *set = facts->leave->cluster.set;
 
     return set != NULL && set->answer == API_FOUND && set->is_rolling ? KUBE_PROXY_SYNC_MS - facts->asked_for_ms : 0;
