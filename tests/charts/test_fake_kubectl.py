@@ -59,7 +59,7 @@ class Pair:
 @pytest.fixture(scope="module")
 def pair(pods, fake_bed):
     with namespace_in(pods) as namespace, simulated_set(fake_bed, 2) as stateful_set:
-        pods.helm("install", "etcd", charts.CHART, "-n", namespace, "--set", f"{IMAGES},replicaCount=1")
+        pods.helm("install", "etcd", charts.CHART, "-n", namespace, "--set", f"{IMAGES},replicaCount=1,usher.installBy=container")
         pods.kubectl("create", "secret", "generic", "credentials", "-n", namespace, "--from-literal=KEY=a secret")
         stateful_set.replicas, stateful_set.secret = 1, {"KEY": "a secret"}
         stateful_set.wait_ready(stateful_set.pods[:1])

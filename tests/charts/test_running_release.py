@@ -1,10 +1,11 @@
 """What the chart chooses for a new release, what an upgrade keeps, and what it refuses for an older agent. Against a real API server."""
 import subprocess
+import uuid
 
 import pytest
 
 import charts
-from test_api_server import helm, namespace  # noqa: F401 (namespace is a fixture)
+from test_api_server import helm
 
 PRODUCTION = ("-f", f"{charts.CHART}/values-production.yaml")
 BACKUPS = "snapshots.to=s3://backups/etcd,snapshots.every=6h,snapshots.s3.secretName=s3"
@@ -37,8 +38,11 @@ class Release:
 
 
 @pytest.fixture
-def release(api, namespace, tmp_path):  # noqa: F811
-    return Release(api, namespace, tmp_path)
+def release(api, tmp_path):
+    namespace = f"release-{uuid.uuid4().hex[:8]}"
+    api.kubectl("create", "namespace", namespace)
+    yield Release(api, namespace, tmp_path)
+    api.kubectl("delete", "namespace", namespace, "--wait=false")
 
 
 def uses_hook(pod):

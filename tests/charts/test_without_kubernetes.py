@@ -135,7 +135,7 @@ def pod(request, tmp_path):
 
 def test_the_pod_starts_serves_and_passes_helm_test(pod):
     etcd = pod.up()
-    assert pod.probe(pod.containers["etcd"]["livenessProbe"]) and pod.probe(pod.containers["usher"]["livenessProbe"])
+    assert "livenessProbe" not in pod.containers["etcd"] and pod.probe(pod.containers["usher"]["livenessProbe"])
     steps = pod.test_steps()
     assert [step["name"] for step in steps] == ["voters", "put", "get-0", "del", "members"]
     for step in steps:

@@ -1,9 +1,11 @@
 """What happens to pods, volumes and containers in a cluster's life, in each shape that the chart knows."""
 import contextlib
+import json
 
 import pytest
 from certificates import Authority
 from lab import Lab
+from production import enable_auth
 from release import Release, assert_no_outage, claims, client
 from shared_release import SharedRelease
 
@@ -138,8 +140,13 @@ def test_a_liveness_restart_of_the_usher(reused):
 
 
 def test_a_liveness_restart_of_etcd(release):
-    """The kubelet runs etcd's preStop hook for it, too: the member must not leave. A frozen usher makes etcd's probe fail here."""
-    release.install(3, livenessProbe__periodSeconds=1, livenessProbe__timeoutSeconds=1, livenessProbe__failureThreshold=3)
+    """Earlier charts gave etcd a probe, which a frozen agent fails. The kubelet then runs etcd's preStop hook, and the member must not leave."""
+    liveness = {"httpGet": {"path": "/etcd/livez", "port": 2383}, "periodSeconds": 1, "timeoutSeconds": 1, "failureThreshold": 3}
+    release.install(0, livenessProbe__enabled="false")
+    release.kubectl("patch", "statefulset", release.name, "-p",
+                    json.dumps({"spec": {"template": {"spec": {"containers": [{"name": "etcd", "livenessProbe": liveness}]}}}}))
+    release.scale(3)
+    enable_auth(release.addresses()[0])
     writer = release.write()
     before = release.ids()
     release.signal("etcd-1", "usher", "SIGSTOP")
