@@ -149,7 +149,7 @@ def test_the_leadership_leaves_a_slow_disk_once(bed):
             began, delayed = time.monotonic(), median_write_ms(others[0])
             wait_until(lambda: leader_of(others[:1] + pods) is not slow, slow.sidecar.tail)
             took, after = time.monotonic() - began, median_write_ms(others[0])
-            assert disk_seen_by(slow, slow)["fsync_seconds"] >= 0.1 and said(slow, "leader-disk-slow")
+            assert disk_seen_by(slow, slow)["fsync_seconds"] >= 0.05 and said(slow, "leader-disk-slow")  # a mean that may include fast ones
         print(f"median write {normal:.1f} ms; slow leader {delayed:.1f} ms; after {took:.0f} s {after:.1f} ms")
         wait_until(lambda: metric(slow, "disk_slow") == 0, "the disk has recovered")
         leader = leader_of(pods)

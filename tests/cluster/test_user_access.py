@@ -103,7 +103,8 @@ def test_a_rolling_restart_ends_an_open_watch(bed, secret, change, ttl):  # noqa
     session = Session(pods[0]).lock()
 
     def watch(user):
-        return Process(["etcdctl", f"--endpoints={pods[0].client},{pods[1].client}", f"--user={user}", "watch", "--prefix", "/shop/"],
+        """At one member, because another may not have applied the login of a simple token yet."""
+        return Process(["etcdctl", f"--endpoints={pods[0].client}", f"--user={user}", "watch", "--prefix", "/shop/"],
                        bed.folder / f"{user.split(':')[0]}.log", {})
 
     def receives(watcher, value):

@@ -1,4 +1,6 @@
 """etcd outlives its agent, and an agent that runs restarts a hung etcd (docs/monitoring.md, "The agent is down")."""
+import json
+
 import pytest
 from bed import Writer
 from release import Release, assert_no_outage, assert_writes_continue
@@ -12,7 +14,7 @@ def set_agent_image(release, image):
 
 
 def endpoints_of(release, service):
-    slices = release.lab.items("endpointslices", release.namespace, f"kubernetes.io/service-name={service}")
+    slices = json.loads(release.kubectl("get", "endpointslices", "-l", f"kubernetes.io/service-name={service}", "-o", "json"))["items"]
     return [endpoint for found in slices for endpoint in found["endpoints"] or [] if endpoint["conditions"]["ready"]]
 
 
@@ -40,12 +42,19 @@ def test_etcd_keeps_serving_while_every_agent_is_down(lab, namespace, seconds):
     assert release.ids() == ids and [release.restarts(pod, "etcd") for pod in sorted(ids)] == [0, 0, 1]
 
 
+def freeze_etcd(release, pod):
+    """Stops etcd's own process, and not the launcher, which is its parent."""
+    node, container = release.lab.nodes[release.node_of(pod)], release.container(pod, "etcd")["containerID"].removeprefix("containerd://")
+    pids = [line.split()[0] for line in node.run("ctr", "-n", "k8s.io", "tasks", "ps", container).splitlines()[1:]]
+    etcd, = [pid for pid in pids if node.run("cat", f"/proc/{pid}/comm").strip() == "etcd"]
+    node.run("sh", "-c", f"kill -STOP {etcd}")
+
+
 def test_a_frozen_etcd_is_restarted(lab, namespace):
     release = Release(lab, namespace).install(3, livenessProbe__periodSeconds=1, livenessProbe__failureThreshold=1)
     ids = release.ids()
 
-    release.signal("etcd-1", "etcd", "SIGSTOP", to_all=True)
-    release.signal("etcd-1", "etcd", "SIGCONT")  # the launcher, which is etcd's parent
+    freeze_etcd(release, "etcd-1")
 
     lab.wait(lambda: release.restarts("etcd-1", "etcd") == 1, "the agent has killed etcd", 150)
     release.check(3)
