@@ -46,12 +46,12 @@ struct member_signs member_signs_in_view(const struct cluster_view *view, struct
                                  .is_behind = cluster_view_is_ahead_of(view, endpoint->raft_index)};
 }
 
-static bool was_refused(const struct cluster_view *view, const char *url)
+static const struct endpoint_view *find_refusing(const struct cluster_view *view, const char *url)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (view->endpoints[i].reach == REACH_REFUSED && url_equals(view->endpoints[i].address, url))
-            return true;
-    return false;
+            return &view->endpoints[i];
+    return NULL;
 }
 
 /* A member on another machine may advertise localhost, where a refusal says nothing about it. */
@@ -61,7 +61,26 @@ bool member_port_is_closed(const struct cluster_view *view, const struct member 
 
     for (size_t i = 0; i < member->client_urls.count; i++) {
         const char *url = member->client_urls.url[i];
-        if (was_refused(view, url) && (is_on_this_machine || !url_is_localhost(url)))
+        if (find_refusing(view, url) != NULL && (is_on_this_machine || !url_is_localhost(url)))
+            return true;
+    }
+    return false;
+}
+
+/* A client URL that has never led to an etcd may be meant for another network, and refuse us at all times. */
+static bool leads_to_member(const struct endpoint_view *endpoint, const struct member *member)
+{
+    for (size_t i = 0; i < member->peer_urls.count; i++)
+        if (url_has_host_of(endpoint->address, member->peer_urls.url[i]))
+            return true;
+    return endpoint->has_responded_before && !url_is_localhost(endpoint->address);
+}
+
+static bool has_closed_its_port(const struct cluster_view *view, const struct member *member)
+{
+    for (size_t i = 0; i < member->client_urls.count; i++) {
+        const struct endpoint_view *refusing = find_refusing(view, member->client_urls.url[i]);
+        if (refusing != NULL && leads_to_member(refusing, member))
             return true;
     }
     return false;
@@ -69,7 +88,7 @@ bool member_port_is_closed(const struct cluster_view *view, const struct member 
 
 bool member_is_stopping(const struct cluster_view *view, const struct member *member)
 {
-    return member_signs_in_view(view, member->id).response != RESPONSE_SERVES && member_port_is_closed(view, member);
+    return member_signs_in_view(view, member->id).response != RESPONSE_SERVES && has_closed_its_port(view, member);
 }
 
 struct quorum_health member_health_without_stopping(const struct cluster_view *view, const struct quorum_health *health)

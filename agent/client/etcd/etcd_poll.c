@@ -451,6 +451,8 @@ static void on_no_response(struct probe *probe, enum request_type request_type, 
     if (request_type == REQUEST_STATUS || request_type == REQUEST_LOCAL_LIST || probe->is_removed)
         return;
     probe->endpoint->reach = reach_of(probe, reply);
+    probe->endpoint->has_responded_before =
+        http_client_has_reached(probe->poll->client->http, probe->endpoint->address);
     if (probe->access == REASON_UNKNOWN)
         probe->access = access_of_reply(reply);
     if (was_not_waited_for(probe, reply))

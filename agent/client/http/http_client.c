@@ -15,6 +15,7 @@ struct http_client {
     size_t open; /* transfers of all batches */
     struct tls_memory tls;
     struct host_set grpc_hosts; /* servers that accept only gRPC */
+    struct host_set reached;    /* servers that have responded */
     struct server_certificates certificates;
 };
 
@@ -187,6 +188,8 @@ static void end_transfer(struct transfer *transfer, enum completion completion, 
         return;
     if (transfer->speaks_grpc)
         record_grpc_result(transfer, completion, &reply);
+    if (reply.outcome == HTTP_ANSWERED)
+        host_set_add(&batch->client->reached, transfer->request.url);
     for (size_t i = 0; i < batch->count; i++)
         if (batch->transfers[i] == transfer)
             batch->transfers[i] = NULL;
@@ -343,4 +346,9 @@ struct certificate_times http_client_certificate_times(const struct http_client 
 bool http_client_speaks_grpc(const struct http_client *client, const char *url)
 {
     return host_set_has(&client->grpc_hosts, url);
+}
+
+bool http_client_has_reached(const struct http_client *client, const char *url)
+{
+    return host_set_has(&client->reached, url);
 }

@@ -29,7 +29,8 @@ struct endpoint_view {
     char address[URL_BYTES];
     bool is_remembered; /* a remembered client URL, not one from --endpoints */
     enum endpoint_state state;
-    enum reach reach; /* distinguishes a refused connection from a timeout; both are UNREACHABLE */
+    enum reach reach;          /* distinguishes a refused connection from a timeout; both are UNREACHABLE */
+    bool has_responded_before; /* to this process; set only if it does not respond now */
     struct cluster_id cluster;
     struct member_id member; /* the responding member; 0 = not reported */
     struct member_id leader; /* according to this member; 0 = none or unknown */

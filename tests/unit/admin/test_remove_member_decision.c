@@ -135,6 +135,7 @@ static struct admin_decision decide_with_third(const char *cluster, enum reach r
     make(cluster);
     facts.record = &record;
     snprintf(view->list.members[2].client_urls.url[0], URL_BYTES, "http://etcd-2:2379");
+    view->list.members[2].peer_urls = (struct url_list){.count = 1, .url = {"http://etcd-2:2380"}};
     view->endpoints[2] =
         (struct endpoint_view){.address = "http://etcd-2:2379", .state = ENDPOINT_UNREACHABLE, .reach = reach};
     return remove_member_decide(&facts, targets, target_count);

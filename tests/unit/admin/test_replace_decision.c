@@ -118,6 +118,7 @@ static void test_a_voter_with_a_closed_client_port_is_about_to_exit(void **state
     (void)state;
     make("vLv");
     snprintf(view.list.members[2].client_urls.url[0], URL_BYTES, "http://etcd-2:2379");
+    view.list.members[2].peer_urls = (struct url_list){.count = 1, .url = {"http://etcd-2:2380"}};
     view.endpoints[2] =
         (struct endpoint_view){.address = "http://etcd-2:2379", .state = ENDPOINT_UNREACHABLE, .reach = REACH_REFUSED};
     expect("closed", ADMIN_REFUSE, REASON_REPLACEMENT_DEGRADED, 3);

@@ -258,6 +258,7 @@ static void a_stopping_member_does_not_count_for_an_admin_command(void **state)
     f->set = (struct stateful_set_facts){0};
     f->leave.asked = LEAVE_ASKED_ADMIN;
     f->view.list.members[2].client_urls = (struct url_list){.count = 1, .url = {"http://c:2379"}};
+    f->view.list.members[2].peer_urls = (struct url_list){.count = 1, .url = {"http://c:2380"}};
     *other = (struct endpoint_view){.address = "http://c:2379", .state = ENDPOINT_UNREACHABLE, .reach = REACH_TIMEOUT};
     if_filtered = leave_decide(&f->leave).action;
     other->reach = REACH_REFUSED;

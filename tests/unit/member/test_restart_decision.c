@@ -227,8 +227,14 @@ static void refuses_at(struct fixture *b, const char *url)
     lower_is_silent(b), b->view.endpoints[0] = (struct endpoint_view){.reach = REACH_REFUSED};
     snprintf(b->view.endpoints[0].address, URL_BYTES, "%s", url);
     snprintf(b->view.list.members[0].client_urls.url[0], URL_BYTES, "%s", url);
+    b->view.list.members[0].peer_urls = (struct url_list){.count = 1, .url = {"http://etcd-0:2380"}};
 }
 static void port_is_closed(struct fixture *b) { refuses_at(b, "http://etcd-0:2379"); }
+static void other_host_refuses(struct fixture *b) { refuses_at(b, "http://192.0.2.1:2379"); }
+static void other_host_refuses_now(struct fixture *b)
+{
+    other_host_refuses(b), b->view.endpoints[0].has_responded_before = true;
+}
 static void advertises_localhost(struct fixture *b) { refuses_at(b, "http://localhost:2379"); }
 
 static void we_lead(struct fixture *b) { b->leave.cluster.leader.value = 0xa0 + OURS; }
@@ -362,6 +368,9 @@ static const struct row {
      REASON_UNKNOWN, 0},
     {"a rolling update: the Service may still have our address", rolls, RESTART_HOLD, REASON_UNKNOWN, 0},
     {"a rolling update: kube-proxy has had its second", has_rolled_for_a_second, RESTART_GO, REASON_UNKNOWN, 0},
+    {"a client URL on another host has always refused us", other_host_refuses, RESTART_GO, REASON_UNKNOWN, 0},
+    {"a client URL on another host has begun to refuse us", other_host_refuses_now, RESTART_HOLD, REASON_RESTART_TURN,
+     0},
     {"OrderedReady: a lower ordinal is recreated next", lower_is_gone_in_order, RESTART_HOLD, REASON_RESTART_QUORUM, 0},
     {"OrderedReady: a higher ordinal exists, but is down", higher_is_there_in_order, RESTART_HOLD,
      REASON_RESTART_QUORUM, 0},

@@ -469,6 +469,7 @@ static void the_source_stays_while_a_member_of_the_target_is_stopping(void **sta
     admin_simulate_leader(command, (struct member_id){NEW});
     facts.source = (struct migrate_site){1, 3, false};
     facts.clients_have_moved = true;
+    command->usher.view.list.members[3].peer_urls = (struct url_list){.count = 1, .url = {"http://22:2380"}};
     command->usher.view.endpoints[3] =
         (struct endpoint_view){.address = "http://22:2379", .state = ENDPOINT_UNREACHABLE, .reach = REACH_REFUSED};
     check(MIGRATE_WAIT, REASON_MOVE_NOT_HEALTHY, 0, 0);

@@ -122,6 +122,8 @@ USHER_MUST_CHECK bool http_client_new(int wake_fd, struct http_client **out_clie
 void http_client_free(struct http_client *client);
 /* Returns true if the server of this URL accepted only gRPC at the last call. */
 bool http_client_speaks_grpc(const struct http_client *client, const char *url);
+/* Returns true if the server of this URL has responded to this client. The oldest of many servers is forgotten. */
+bool http_client_has_reached(const struct http_client *client, const char *url);
 /* Returns certificate_chain_times() of the last chain that this server presented; zeroed if there was none. */
 struct certificate_times http_client_certificate_times(const struct http_client *client, const char *url);
 /* Returns the number of servers that accept only the certificates from before the last rotation. */
