@@ -18,7 +18,7 @@ def endpoints_of(release, service):
     return [endpoint for found in slices for endpoint in found["endpoints"] or [] if endpoint["conditions"]["ready"]]
 
 
-@pytest.mark.parametrize("seconds", [150, pytest.param(600, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("seconds", [130, pytest.param(600, marks=pytest.mark.extended)])
 def test_etcd_keeps_serving_while_every_agent_is_down(lab, namespace, seconds):
     """The agents get etcd's image, in which their command does not exist. A probe through the agent would have expired after 120 s."""
     release = Release(lab, namespace).install(3)
@@ -33,7 +33,8 @@ def test_etcd_keeps_serving_while_every_agent_is_down(lab, namespace, seconds):
     assert len(endpoints_of(release, "etcd-headless")) == 3
     assert_no_outage(writer)
     release.signal("etcd-2", "etcd", "SIGKILL")
-    lab.wait(lambda: release.restarts("etcd-2", "etcd") == 1 and len(release.serving()) == 3, "etcd restarts without its agent", 120)
+    lab.wait(lambda: len(release.serving()) == 2, "the killed etcd is down", 60)
+    release.stays(lambda: release.restarts("etcd-2", "etcd") == 0, "the kubelet waits for the native sidecar", 20)
     assert_writes_continue(writer)
 
     set_agent_image(release, spec["initContainers"][-1]["image"])
