@@ -200,6 +200,13 @@ void kube_pod_from_json(const json_t *pod, const char *data_dir, const char *wal
     *out = facts;
 }
 
+/* The count alone is not enough, because it leaves out a pod that terminates for any reason. */
+static bool is_rolling(const json_t *status)
+{
+    return json_integer_value(json_object_get(status, "updatedReplicas")) > 0 &&
+           strcmp(json_text_of(status, "currentRevision"), json_text_of(status, "updateRevision")) != 0;
+}
+
 void kube_stateful_set_from_json(const json_t *set, struct stateful_set_facts *out)
 {
     const json_t *metadata = json_object_get(set, "metadata"), *spec = json_object_get(set, "spec");
@@ -207,7 +214,6 @@ void kube_stateful_set_from_json(const json_t *set, struct stateful_set_facts *o
     const json_t *replicas = json_object_get(spec, "replicas"),
                  *created = json_object_get(json_object_get(set, "status"), "replicas");
     const json_t *ready = json_object_get(json_object_get(set, "status"), "readyReplicas"); /* omitted when 0 */
-    json_int_t updated = json_integer_value(json_object_get(json_object_get(set, "status"), "updatedReplicas"));
     struct stateful_set_facts facts = {.answer = API_FOUND};
 
     *out = (struct stateful_set_facts){.replicas = -1, .created = -1, .ready = -1};
@@ -222,7 +228,7 @@ void kube_stateful_set_from_json(const json_t *set, struct stateful_set_facts *o
     facts.replicas = json_integer_value(replicas);
     facts.created = json_is_integer(created) ? json_integer_value(created) : -1;
     facts.is_ordered = json_text_is(spec, "podManagementPolicy", "OrderedReady");
-    facts.is_rolling = updated > 0 && updated < facts.replicas;
+    facts.is_rolling = is_rolling(json_object_get(set, "status"));
     facts.ready = json_is_integer(ready) ? json_integer_value(ready) : ready == NULL && facts.created >= 0 ? 0 : -1;
     *out = facts;
 }

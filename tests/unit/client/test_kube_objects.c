@@ -182,8 +182,11 @@ static void stateful_sets_are_parsed(void **state)
     assert_int_equal(facts.created, 5);
     assert_false(facts.is_deleted || facts.is_rolling);
     facts = set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"etcd\",\"uid\":\"s1\"},\"spec\":{\"replicas\":3},"
-                "\"status\":{\"updatedReplicas\":2}}");
+                "\"status\":{\"updatedReplicas\":2,\"currentRevision\":\"a\",\"updateRevision\":\"b\"}}");
     assert_true(facts.is_rolling);
+    facts = set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"etcd\",\"uid\":\"s1\"},\"spec\":{\"replicas\":3},"
+                "\"status\":{\"updatedReplicas\":2,\"currentRevision\":\"a\",\"updateRevision\":\"a\"}}");
+    assert_false(facts.is_rolling);
     facts = set("{\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"etcd\",\"uid\":\"s1\",\"deletionTimestamp\":\"x\"},"
                 "\"spec\":{\"replicas\":0}}");
     assert_true(facts.is_deleted && facts.answer == API_FOUND && facts.start == 0 && facts.created == -1);
