@@ -45,7 +45,7 @@ static void print_alert(const struct alert *alert)
     char anchor[64] = "";
     struct message message;
 
-    for (size_t i = 0; alert->name[i] != '\0' && i < sizeof anchor - 1; i++)
+    for (size_t i = 0; i < sizeof anchor - 1 && alert->name[i] != '\0'; i++)
         anchor[i] = (char)tolower((unsigned char)alert->name[i]);
     message_set(&message, "%s", alert->sentence);
     message_next(&message, "run `%s`, then follow docs/monitoring.md#%s", alert->command, anchor);

@@ -27,7 +27,7 @@ static void ask_agents(struct member_nodes *out, const struct iteration *iterati
 {
     const struct usher *usher = iteration->usher;
     struct member_query queries[MEMBERS_MAX];
-    struct agent_report reports[MEMBERS_MAX];
+    struct agent_report reports[MEMBERS_MAX] = {0};
 
     *out = (struct member_nodes){.read_at_ms = iteration_now_ms(iteration)};
     for (size_t i = 0; i < usher->view.list.count; i++) {
@@ -35,7 +35,6 @@ static void ask_agents(struct member_nodes *out, const struct iteration *iterati
         if (member_id_equals(member->id, iteration->id) || member->client_urls.count == 0 ||
             !set_record_has_id(&usher->record, member->id))
             continue;
-        reports[out->count] = (struct agent_report){0};
         queries[out->count] = (struct member_query){
             .agent = {.member = member->id, .url = member->client_urls.url[0], .report = &reports[out->count]}};
         out->of[out->count++].id = member->id;

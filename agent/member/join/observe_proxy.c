@@ -47,14 +47,13 @@ static void find_theirs(const struct usher *usher, struct proxied_url *out)
 {
     const struct member_list *list = &usher->view.list;
     struct member_query queries[MEMBERS_MAX];
-    struct agent_report reports[MEMBERS_MAX];
+    struct agent_report reports[MEMBERS_MAX] = {0};
     size_t count = 0;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct member *member = &list->members[i];
         if (member->client_urls.count == 0)
             continue;
-        reports[count] = (struct agent_report){0};
         queries[count] = (struct member_query){.agent = {.member = member->id,
                                                          .url = member->client_urls.url[0],
                                                          .report = &reports[count],
