@@ -10,7 +10,7 @@
 /* True if an etcd, or a launcher about to become one, holds the stop socket in `plan_dir`. Does not disturb it. */
 bool etcd_stop_is_possible(const char *plan_dir);
 
-/* Identifies that etcd by its socket, which the launcher creates anew for each start. Returns 0 if there is none. */
+/* Identifies that etcd by its socket, which the launcher recreates at each start. Returns 0 if there is none. */
 uint64_t etcd_process_stamp(const char *plan_dir);
 
 /* True if the marker of that etcd's start is gone, which the sidecar deletes once etcd responds. */
