@@ -84,19 +84,19 @@ static size_t count_voters_on(const json_t *array, const char *node)
     return count;
 }
 
-const char *display_find_critical_node(const json_t *array)
+const char *display_find_critical_node(const json_t *members)
 {
     enum { FAULT_TOLERANT_VOTERS = 3 };
-    size_t voters = count_voters_on(array, NULL);
+    size_t voters = count_voters_on(members, NULL);
     bool are_all_known = voters > 0;
 
-    for (size_t i = 0; i < json_array_size(array); i++) {
-        const char *node = json_text_of(json_array_get(array, i), "node");
-        if (!value_is_voter(json_array_get(array, i)))
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const char *node = json_text_of(json_array_get(members, i), "node");
+        if (!value_is_voter(json_array_get(members, i)))
             continue;
         are_all_known &= node[0] != '\0';
         if (node[0] != '\0' && voters >= FAULT_TOLERANT_VOTERS &&
-            voters - count_voters_on(array, node) < quorum_size(voters))
+            voters - count_voters_on(members, node) < quorum_size(voters))
             return node;
     }
     return are_all_known ? "" : NULL;
