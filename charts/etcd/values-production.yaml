@@ -17,7 +17,9 @@ autoCompaction: {mode: periodic, retention: 1h}
 usher:
   installBy: hook
   leaderDisk: fast
-  shrinkAt: 02:00-04:00   # the window for defragmentation, in UTC. Override it with usher.defragAt, or with this older name
+  # The daily window for defragmentation, in UTC. To change it, set usher.defragAt in your own values.
+  # This file uses the other spelling because defragAt would take precedence over a shrinkAt in your values.
+  shrinkAt: 02:00-04:00
 # Keep the volume at four times the quota: a defragmentation and a restore each need space for a second database.
 quotaBackendBytes: 2Gi
 persistence: {size: 8Gi}

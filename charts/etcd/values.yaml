@@ -1,9 +1,11 @@
-# The table of values in README.md is generated from these comments, by tests/charts/values_table.py.
+# The tables of values in README.md are generated from these comments, by tests/charts/values_table.py.
 
-# Number of members. Change it here or with `kubectl scale`; see `scaledBy` for which one an upgrade keeps. Scaling restarts no pod.
+# Number of members. You can also change it with `kubectl scale`, but see `scaledBy`. Scaling restarts no pod
 replicaCount: 3
-# What sets the number of members during an upgrade. helm: `replicaCount`. kubectl: the current number is kept. Empty: helm with Helm 3;
-# with Helm 4, kubectl until you change `replicaCount`
+# Whether `helm upgrade` undoes a `kubectl scale`.
+# helm: it does, and sets the number of members to `replicaCount`.
+# kubectl: it keeps the current number.
+# Empty: Helm 3 undoes it. Helm 4 keeps the current number until you change `replicaCount`
 scaledBy: ""
 # Compare an upgrade with the running release, and refuse a change that would stall or that Kubernetes forbids
 checkUpgrade: true
@@ -103,7 +105,7 @@ usher:
   # Daily window in UTC for automatic defragmentation, such as 02:00-05:00, or off. With a window, a database that has reached its quota is
   # defragmented at any hour. Empty: the value of `shrinkAt`
   defragAt: ""
-  # Older name of `defragAt`, which takes precedence. Empty: off
+  # Older name of `defragAt`. It applies only if `defragAt` is empty. Empty: off
   shrinkAt: ""
   # text or json. Empty: json
   logFormat: ""

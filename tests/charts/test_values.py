@@ -87,6 +87,20 @@ def test_the_readme_has_the_table_of_values():
     assert readme == values_table.readme_with(readme, values_table.table(VALUES_TEXT)), "run tests/charts/values_table.py --write"
 
 
+def test_each_value_is_listed_once_under_its_task():
+    _, common, *tasks = values_table.table(VALUES_TEXT).split("\n### ")
+    listed = [line.split("`")[1] for task in tasks for line in task.splitlines() if line.startswith("| `")]
+    assert common.startswith("Common values") and all("\n| `" in task for task in tasks)
+    assert sorted(listed) == sorted(path for path, _, _ in values_table.leaves(VALUES_TEXT))
+
+
+def test_the_most_exact_name_chooses_the_task_of_a_value():
+    assert values_table.task_of("service.port") == "Services and network"
+    assert values_table.task_of("service.perPod.count") == "Migration and several sites"
+    with pytest.raises(ValueError, match="serviceLevel belongs to no task"):
+        values_table.task_of("serviceLevel")
+
+
 def test_a_value_without_a_comment_is_seen():
     with pytest.raises(ValueError, match="b has no comment"):
         values_table.leaves("# one\na: 1\n\nb: 2\n")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""values_table.py [--write]: the table of values in charts/etcd/README.md, from values.yaml. Prints it, or writes it between its two marks.
+"""values_table.py [--write]: the tables of values in charts/etcd/README.md, from values.yaml. Prints them, or writes them between the two marks.
 
 A value's description is the comment above it. A group without a comment is not a row of its own; each value in it must have one."""
 import json
@@ -12,6 +12,33 @@ import yaml
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 CHART = os.path.join(ROOT, "charts", "etcd")
 BEGIN, END = "<!-- values: written by tests/charts/values_table.py -->", "<!-- end of values -->"
+
+# The first table. Each of these is also in the table of its task.
+COMMON = ("usher.image.repository", "replicaCount", "scaledBy", "image.tag", "persistence.size", "persistence.storageClass", "resources",
+          "snapshots.to", "auth.users", "metrics.podMonitor.enabled", "metrics.prometheusRule.enabled")
+# The heading of each task, and its values. A name includes the values below it, unless another task names them more exactly.
+TASKS = {
+    "Scaling and upgrades": ("replicaCount", "scaledBy", "checkUpgrade", "podManagementPolicy", "updateStrategy", "minReadySeconds",
+                             "terminationGracePeriodSeconds", "podDisruptionBudget"),
+    "Images": ("image", "imagePullSecrets", "usher.image", "usher.etcdVersion"),
+    "Storage": ("persistence",),
+    "Compaction and defragmentation": ("autoCompaction", "quotaBackendBytes", "usher.defragAt", "usher.shrinkAt"),
+    "Backup and restore": ("snapshots", "restore"),
+    "Certificates": ("tls",),
+    "Authentication": ("auth", "etcdctlEnv"),
+    "Monitoring and logs": ("metrics", "usher.logFormat", "usher.logLevel", "test"),
+    "Resources and scheduling": ("resources", "usher.resources", "separateNodes", "nodeSelector", "tolerations", "affinity",
+                                 "topologySpreadConstraints", "priorityClassName", "schedulerName", "runtimeClassName"),
+    "Services and network": ("service", "networkPolicy", "ports", "listenAddress", "clusterDomain", "hostNetwork", "dnsPolicy", "dnsConfig",
+                             "serviceMesh"),
+    "Migration and several sites": ("join", "advertise", "service.perPod", "hostAliases", "ordinals", "usher.leaderSide"),
+    "Pod security and RBAC": ("platform", "podSecurityContext", "containerSecurityContext", "serviceAccount", "rbac"),
+    "Agent behavior": ("usher", "livenessProbe", "initialClusterToken"),
+    "Names, labels and annotations": ("nameOverride", "fullnameOverride", "commonLabels", "commonAnnotations", "annotations", "podAnnotations",
+                                      "podLabels"),
+    "Extra flags, containers and objects": ("extraArgs", "extraEnv", "extraEnvFrom", "extraVolumes", "extraVolumeMounts", "extraInitContainers",
+                                            "extraContainers", "extraObjects", "usher.extraEnv", "usher.extraVolumeMounts"),
+}
 
 
 def keys_of(text):
@@ -59,10 +86,23 @@ def shown(value):
     return f"`{value}`" if isinstance(value, str) and value else f"`{json.dumps(value)}`"
 
 
+def task_of(path):
+    """The heading under which a value is listed: that of the longest name in TASKS that includes it."""
+    matches = [(len(name), heading) for heading, names in TASKS.items() for name in names if f"{path}.".startswith(f"{name}.")]
+    if not matches:
+        raise ValueError(f"{path} belongs to no task: add it to TASKS in tests/charts/values_table.py")
+    return max(matches)[1]
+
+
+def section(heading, rows):
+    return "\n".join(["", f"### {heading}", "", "| value | meaning | default |", "|---|---|---|", *rows, ""])
+
+
 def table(text):
-    rows = ["| value | meaning | default |", "|---|---|---|"]
-    rows += [f"| `{path}` | {comment.replace('|', chr(92) + '|')} | {shown(value)} |" for path, comment, value in leaves(text)]
-    return "\n".join(rows)
+    rows = {path: f"| `{path}` | {comment.replace('|', chr(92) + '|')} | {shown(value)} |" for path, comment, value in leaves(text)}
+    sections = [section("Common values", [rows[path] for path in COMMON])]
+    sections += [section(heading, [row for path, row in rows.items() if task_of(path) == heading]) for heading in TASKS]
+    return "".join(sections)
 
 
 def readme_with(readme, rows):
