@@ -324,10 +324,11 @@ picture: all ## regenerate the picture and the table in README.md from a real mi
 	@$(PYTHON) tests/demo/picture.py $(BUILD)
 
 ##@ Try and test
-demo: ## run an end-to-end demo on real etcd (under a minute)
+demo: ## scale, kill the leader, migrate and undo a delete on real etcd, while a client writes (about a minute after the build)
 	@tests/tools/deps build demo
-	@$(MAKE) all
-	@$(PYTHON) tests/demo/demo.py $(BUILD)
+	@echo 'Building etcd-usher...'
+	@log=$$($(MAKE) -j"$$(nproc)" all 2>&1) || { printf '%s\n' "$$log" >&2; exit 1; }
+	@$(PYTHON) -B tests/demo/demo.py $(BUILD)
 
 test: ## run the test suites that finish in minutes
 	@tests/tools/deps build demo test
