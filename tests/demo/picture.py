@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""make picture: writes docs/move.png, and the table in README.md: what the second pod "east" shows while it copies the data of three pods "west". The program
+"""make picture: writes docs/move.png, and the table beside it: what the second pod "east" shows while it copies the data of three pods "west". The program
 says every word of it; Chromium (Debian's package), without a network, makes the picture."""
 import contextlib
 import http.client
@@ -21,7 +21,8 @@ from bed import Bed, Writer, call  # noqa: E402
 from bed.client import encode  # noqa: E402
 
 WIDTH, HEIGHT, SCALE = 390, 920, 1.5  # a phone's
-README, PICTURE = ROOT / "README.md", ROOT / "docs/move.png"
+PICTURE = ROOT / "docs/move.png"
+PROMPT = "$ etcd-usher status\n"
 KEYS, KEY_BYTES = 150, 1 << 20
 
 
@@ -65,6 +66,14 @@ def photograph(html, target):
                        check=True, capture_output=True, timeout=120)
 
 
+def update_table(page, shown):
+    """Only in a page that shows the picture, because other pages show the status of other situations."""
+    text = page.read_text()
+    if PICTURE.name in text and PROMPT in text:
+        before, after = text.split(PROMPT)
+        page.write_text(before + PROMPT + shown.rstrip() + "\n" + after[after.index("```"):])
+
+
 def main():
     if shutil.which("chromium") is None:
         sys.exit("the picture needs Chromium: apt-get install chromium")
@@ -92,8 +101,8 @@ def main():
     finally:
         bed.close()
     photograph(html, PICTURE)
-    before, after = README.read_text().split("$ etcd-usher status\n")
-    README.write_text(before + "$ etcd-usher status\n" + shown.rstrip() + "\n" + after[after.index("```"):])
+    for page in (ROOT / "README.md", *ROOT.glob("docs/*.md")):
+        update_table(page, shown)
 
 
 if __name__ == "__main__":
