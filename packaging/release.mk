@@ -4,7 +4,12 @@ export RELEASE_TAG ?= $(GITHUB_REF_NAME)
 export RELEASE_REGISTRY ?= ghcr.io
 export RELEASE_IMAGES ?= build/images
 
-.PHONY: release-check release-images release-login release-publish release-github test-release test-release-kube
+.PHONY: site release-site release-check release-images release-login release-publish release-github test-release test-release-kube
+
+##@ Generated files
+site: ## build the documentation site into build/site; a broken link or anchor fails it
+	@tests/tools/deps site
+	@$(PYTHON) -B -m mkdocs build
 
 ##@ Release
 release-check: ## check that RELEASE_TAG matches the version, and names this unmodified commit
@@ -24,8 +29,12 @@ release-publish: release-check ## push and sign the images and charts, and write
 release-github: release-check ## publish the files in build/dist as a GitHub release
 	@packaging/release github
 
+release-site: release-check ## build the documentation site into build/site, for the release's address and tag
+	@tests/tools/deps site
+	@packaging/release site
+
 # The tools are built first, because the tests cut off access to the Go module proxy.
-release_tests = tests/tools/deps build test package arm64 && tests/tools/build-helm >/dev/null && \
+release_tests = tests/tools/deps build test package arm64 site && tests/tools/build-helm >/dev/null && \
 	for tool in actionlint cosign crane; do tests/tools/build-release-tool $$tool >/dev/null || exit 1; done && $(PYTEST)
 
 test-release: all ## after release-images: publish to a registry on loopback, check the result, and lint the workflows

@@ -38,3 +38,34 @@ jobs:
       - run: make release-github
         env:
           GH_TOKEN: ${{ github.token }}
+
+  site:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    # The site is built with Debian 12's mkdocs.
+    container: golang:1.26-bookworm
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # includes the tags
+          persist-credentials: false
+      - run: git config --system safe.directory "$PWD"
+      - run: make release-site
+      - uses: actions/upload-pages-artifact@v5
+        with:
+          path: build/site
+
+  deploy-site:
+    needs: site
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      pages: write
+      id-token: write # proves to GitHub Pages where the deployment comes from
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
+      - id: deploy
+        uses: actions/deploy-pages@v5

@@ -2,6 +2,7 @@
 import hashlib
 import json
 import os
+import re
 import shutil
 import tarfile
 
@@ -65,6 +66,19 @@ def test_the_chart_uses_the_published_image(published):
         return published.run("helm", "template", "etcd", f"oci://{published.image}/charts/etcd", "--version", VERSION, "--plain-http", *words).stdout
     assert f'image: "{published.image}:{VERSION}"' in install() and CHECKOUT_IMAGE not in install()
     assert f'image: "mirror.example.com/{REPOSITORY.lower()}:{VERSION}"' in install("--set", "global.imageRegistry=mirror.example.com")
+
+
+def test_the_runbook_links_lead_to_the_site(published):
+    def links(*words):
+        text = published.run("helm", "template", "etcd", published.files / f"etcd-{VERSION}.tgz", "--set", "metrics.prometheusRule.enabled=true", *words).stdout
+        return [link.split("#") for link in re.findall(r'runbook_url: "(.*)"', text)]
+    published.make("release-site")
+    page = (published.checkout / "build/site/docs/monitoring.html").read_text()
+    address = "https://example-owner.github.io/Usher-Fork/docs/monitoring.html"
+    assert f'<link rel="canonical" href="{address}">' in page
+    assert {url for url, _ in links()} == {address} and all(f' id="{anchor}"' in page for _, anchor in links())
+    own = links("--set", "metrics.prometheusRule.runbookBaseUrl=https://git.example.com/usher")
+    assert {url for url, _ in own} == {"https://git.example.com/usher/docs/monitoring.md"}
 
 
 @pytest.mark.parametrize("chart", ["etcd", "etcd-usher"])

@@ -7,10 +7,14 @@ accepts numbers only since 0.79. */}}
   {{- merge (dict "port" . "path" "/metrics" "interval" $monitor.interval) $monitor.endpoint | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}
-{{- /* (list $ ALERT). The default is here because `helm upgrade --reuse-values` from an older chart lacks the value. */}}
+{{- /* (list $ ALERT). The default is here because `helm upgrade --reuse-values` from an older chart lacks the value.
+A release replaces it with the page on its documentation site. */}}
 {{- define "etcd.runbookUrl" -}}
-{{- $base := (first .).Values.metrics.prometheusRule.runbookBaseUrl | default "https://github.com/etcd-usher/etcd-usher/blob/main" -}}
-{{- printf "%s/docs/monitoring.md#%s" (trimSuffix "/" $base) (lower (last .)) | quote -}}
+{{- $page := "https://github.com/etcd-usher/etcd-usher/blob/main/docs/monitoring.md" -}}
+{{- with (first .).Values.metrics.prometheusRule.runbookBaseUrl -}}
+{{- $page = printf "%s/docs/monitoring.md" (trimSuffix "/" .) -}}
+{{- end -}}
+{{- printf "%s#%s" $page (lower (last .)) | quote -}}
 {{- end }}
 {{- $m := .Values.metrics }}
 {{- if $m.podMonitor.enabled }}
