@@ -320,7 +320,7 @@ image: ## build the container image and print its size (needs a container engine
 
 # --- tests ---
 ##@ Generated files
-picture: all ## regenerate the picture and the table in README.md from a real migration (needs Chromium)
+picture: all ## regenerate docs/move.png and the table beside it from a real migration (needs Chromium)
 	@$(PYTHON) tests/demo/picture.py $(BUILD)
 
 ##@ Try and test
