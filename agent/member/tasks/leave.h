@@ -1,4 +1,4 @@
-/* The state of the leave task, shared by leave.c, proof.c and wait_text.c. */
+/* The state of the leave task, shared by leave.c, restart_hold.c, proof.c and wait_text.c. */
 #pragma once
 
 #include "member/tasks/rules/restart_decision.h"
@@ -94,6 +94,16 @@ struct leaving {
     bool left_event_was_sent;    /* as an event */
     enum reason stayed_for;      /* reason of the last decision, if it was STAY */
 };
+
+/* leave.c: asks our etcd to transfer the leadership to `to`, and logs a failure. Returns true on success. */
+bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
+                             struct deadline deadline);
+
+/* restart_hold.c: after a STAY, true if the answer must wait, because stopping etcd now would lose the quorum. */
+bool leaving_holds_restart(struct leaving *leaving, const struct iteration *iteration, const struct leave_facts *facts);
+
+/* restart_hold.c: true if a member is missing from the set record. Only its own agent can report on its pod. */
+bool other_pods_include_other_sites(const struct iteration *iteration, const struct member_list *list);
 
 /* proof.c: reads our pod and its StatefulSet from the Kubernetes API, if a read is due. */
 void leaving_read_proof(struct leaving *leaving, const struct iteration *iteration);
