@@ -275,6 +275,13 @@ static void we_lead_outsider(struct fixture *b)
 {
     we_lead(b), b->record.slot_count = 2;
 } /* etcd-2 belongs to another set */
+/* The first member belongs to another set. */
+static void we_lead_outsider_or_no_ordinal(struct fixture *b)
+{
+    we_lead(b);
+    b->record.slots[0].id.value = 0xb0;
+    snprintf(b->view.list.members[2].name, NAME_BYTES, "renamed");
+}
 static void we_lead_tried(struct fixture *b) { we_lead(b), b->leave.leader_moves_tried = LEADER_MOVES_MAX; }
 static void we_lead_liveness(struct fixture *b) { we_lead(b), b->leave.pod_is_deleted = TRI_NO; }
 
@@ -427,6 +434,8 @@ static const struct row {
     {"we lead and restart last: to the next ordinal", we_lead_lowest, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER,
      0xa2},
     {"we lead: not away from our own set", we_lead_outsider, RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa0},
+    {"we lead: our member without an ordinal precedes another set's", we_lead_outsider_or_no_ordinal,
+     RESTART_MOVE_LEADER, REASON_RESTART_MOVE_LEADER, 0xa2},
     {"we lead, and the transfer attempts are used up", we_lead_tried, RESTART_GO, REASON_UNKNOWN, 0},
     {"we lead, the container alone is restarted", we_lead_liveness, RESTART_GO, REASON_UNKNOWN, 0},
 };
