@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Checks that each field of struct usher is assigned only by its owner. Prints each violation, and exits with 1 if there is one.
+"""Checks that each field of struct usher is assigned only by its owner, and that optional tasks fill only their own fields of struct report.
+Prints each violation, and exits with 1 if there is one.
 
 The check is textual: it finds assignments, increments, and the destinations of memcpy, snprintf and the like, but not writes through other pointers.
 """
@@ -33,6 +34,23 @@ OWNERS = {
     # Statistics, which no decision reads.
     "counters": ["member/*", "*_task.c"],
 }
+# The fields of struct report that each task outside member/ may use. Readiness and the exit depend on the report.
+REPORT_OWNERS = {
+    "backup/location_task.c": ["status.location", "location_loss_warning", "location_writer_warning"],
+    "backup/shipping_task.c": ["status.changes", "has_work_before_exit", "shipping_warning"],
+    "backup/snapshot_task.c": ["status.last_snapshot", "status.is_taking_snapshot", "status.snapshot_is_late", "status.origin", "snapshot_failure"],
+    "maintain/alarms_task.c": ["status.alarms", "no_space_alarm", "corrupt_alarm", "quota_is_near"],
+    "maintain/archives_task.c": ["status.archives"],
+    "maintain/certificates_task.c": ["status.certificate_until_s", "status.certificate_is_due", "status.peer_certificate_is_untrusted",
+                                     "certificate_warning", "peer_certificate_warning"],
+    "maintain/defrag_task.c": ["database_is_full"],
+    "maintain/disk_task.c": ["status.disk", "disk_warning", "other_disks"],
+    "maintain/nodes_task.c": ["status.node", "other_nodes"],
+    "maintain/proxy_task.c": ["status.proxy", "proxy_warning"],
+    "users/auth_task.c": ["status.auth_is_enabled", "auth_warning"],
+    "users/users_task.c": ["users_warning"],
+}
+REPORT_FUNCTION = r"(?<!const )\bstruct report \*(\w+)[^;{]*(\{.*?^})"
 
 FIELD = r"\busher(?:->|\.)(\w+)"
 WRITES = [re.compile(pattern) for pattern in (
@@ -55,10 +73,22 @@ def declared_fields() -> list[str]:
     return re.findall(r"(\w+)(?:\[[^]]*\])?[,;]", re.sub(r"\{.*?\}", "", body, flags=re.S))
 
 
+def report_problems(path: str, code: str) -> list[str]:
+    """Any other use of the pointer is a problem too, because another function could write through it."""
+    if path.startswith(("agent/member/", "agent/sidecar/")):
+        return []
+    owned = REPORT_OWNERS.get(path.removeprefix("agent/"), [])
+    return [f"{path}: uses {use[0]} of struct report, which this file does not own (REPORT_OWNERS)"
+            for function in re.finditer(REPORT_FUNCTION, code, flags=re.S | re.M)
+            for use in re.finditer(rf"\b{function[1]}\b(?:->((?:status\.)?\w+))?", function[2])
+            if use[1] not in owned]
+
+
 def main() -> int:
     problems = [f"{HEADER}: {field} is in only one of struct usher and OWNERS" for field in sorted(set(declared_fields()) ^ set(OWNERS))]
     for path in sorted(glob.glob("agent/**/*.[ch]", recursive=True)):
         code = read_without(path, f"{COMMENT}|{INITIALIZER}")
+        problems += report_problems(path, code)
         for write in (match for pattern in WRITES for match in pattern.finditer(code)):
             if not any(fnmatch.fnmatch(path, "agent/" + owner) for owner in OWNERS.get(write[1], [])):
                 line = code.count("\n", 0, write.start()) + 1
