@@ -119,8 +119,16 @@ static void remove_unlisted(struct pass *pass)
     json_decref(roles);
 }
 
+static void warn_of_ignored_field(const char *field)
+{
+    if (field != NULL)
+        fprintf(stderr, JOB_WARNING_PREFIX "--users-file: the field `%.*s` is unknown, and is ignored\n",
+                (int)strcspn(field, "\r\n"), field);
+}
+
 static void run_pass(struct pass *pass)
 {
+    warn_of_ignored_field(pass->file.ignored_field);
     if (!observe(pass))
         return;
     apply_listed(pass);

@@ -2,6 +2,7 @@
 
 #include <openssl/crypto.h>
 #include <string.h>
+#include <strings.h>
 
 #include "usher/cluster/member_list.h"
 #include "usher/util/json_fields.h"
@@ -20,40 +21,53 @@ static bool is_prefix_list(const json_t *list)
     return json_is_array(list) || json_is_null(list);
 }
 
+/* An unknown field may be misspelt prefixes or a misplaced user. To ignore it would then remove that access. */
+static bool may_grant_access(const char *key, const json_t *value)
+{
+    return json_is_array(value) || json_object_get(value, "password") != NULL ||
+           strncasecmp(key, "read", strlen("read")) == 0 || strncasecmp(key, "write", strlen("write")) == 0;
+}
+
 /* `etcd-usher secrets` repeats the user's name in the field `name`. */
-static bool check_field(const char *key, const json_t *value, struct usher_error *err)
+static bool check_field(const char *key, const json_t *value, const char **ignored, struct usher_error *err)
 {
     if (strcmp(key, "password") == 0 || strcmp(key, "name") == 0)
         return json_is_string(value) || usher_error_set(err, "`%s` is not a string", key);
     if (strcmp(key, "read") == 0 || strcmp(key, "readWrite") == 0)
         return is_prefix_list(value) || usher_error_set(err, "`%s` is not a list of strings, such as [\"/app/\"]", key);
-    return usher_error_set(err, "the field `%.60s` is unknown (expected `password`, `read` or `readWrite`)", key);
+    if (may_grant_access(key, value))
+        return usher_error_set(err, "the field `%.60s` is unknown (expected `password`, `read` or `readWrite`)", key);
+    *ignored = key;
+    return true;
 }
 
-static bool check_user(json_t *user, struct usher_error *err)
+static bool check_user(json_t *user, const char **ignored, struct usher_error *err)
 {
     for (void *at = json_object_iter(user); at != NULL; at = json_object_iter_next(user, at))
-        if (!check_field(json_object_iter_key(at), json_object_iter_value(at), err))
+        if (!check_field(json_object_iter_key(at), json_object_iter_value(at), ignored, err))
             return false;
     return json_is_object(user) || usher_error_set(err, "its entry is not a JSON object");
 }
 
-static bool check_file(json_t *root, struct usher_error *err)
+static bool check_file(json_t *root, const char **ignored, struct usher_error *err)
 {
     json_t *users = json_object_get(root, "users");
     const json_t *owner = json_object_get(root, "owner");
 
     for (void *at = json_object_iter(root); at != NULL; at = json_object_iter_next(root, at)) {
         const char *key = json_object_iter_key(at);
-        if (strcmp(key, "users") != 0 && strcmp(key, "owner") != 0)
+        if (strcmp(key, "users") == 0 || strcmp(key, "owner") == 0)
+            continue;
+        if (owner == NULL || may_grant_access(key, json_object_iter_value(at))) /* it may be a misspelt `owner` */
             return usher_error_set(err, "the field `%.60s` is unknown (expected `users` or `owner`)", key);
+        *ignored = key;
     }
     if (!json_is_object(users))
         return usher_error_set(err, "`users` is missing, or is not a JSON object");
     if (owner != NULL && (!json_is_string(owner) || json_string_length(owner) >= NAME_BYTES))
         return usher_error_set(err, "`owner` is not a string of less than %d bytes", NAME_BYTES);
     for (void *at = json_object_iter(users); at != NULL; at = json_object_iter_next(users, at))
-        if (!check_user(json_object_iter_value(at), err))
+        if (!check_user(json_object_iter_value(at), ignored, err))
             return usher_error_wrap(err, "the user %.100s", json_object_iter_key(at));
     return true;
 }
@@ -82,16 +96,18 @@ static json_t *parse(const char *path, struct usher_error *err)
 bool users_file_read(const char *path, struct users_file *out, struct usher_error *err)
 {
     json_t *root = parse(path, err);
-    const char *owner = json_get_text(root, "owner");
+    const char *owner = json_get_text(root, "owner"), *ignored = NULL;
 
     if (root == NULL)
         return false;
-    if (!check_file(root, err)) {
+    if (!check_file(root, &ignored, err)) {
         json_decref(root);
         return usher_error_wrap(err, "%s", path);
     }
-    *out = (struct users_file){
-        .root = root, .label = owner != NULL ? owner : DEFAULT_LABEL, .users = json_object_get(root, "users")};
+    *out = (struct users_file){.root = root,
+                               .label = owner != NULL ? owner : DEFAULT_LABEL,
+                               .users = json_object_get(root, "users"),
+                               .ignored_field = ignored};
     return true;
 }
 

@@ -379,6 +379,22 @@ static void a_restore_at_one_of_several_sites_spares_the_others(void **state)
     assert_int_equal(warning(), REASON_UNKNOWN);
 }
 
+static void a_user_that_moved_to_another_site_survives_a_restore(void **state)
+{
+    (void)state;
+    set_other_site(true);
+    list_users("'moved': {'password': 'old'}, 'removed': {'password': 'old'}");
+    run_pass();
+    list_users("");
+    run_pass();
+
+    restore();
+    auth_store_add_user(&etcd, "moved", "new", "etcd-usher/other/moved");
+    auth_store_add_user(&etcd, "removed", "old", "etcd-usher/ours/removed");
+    run_pass();
+    assert_true(exists("moved") && !exists("removed"));
+}
+
 static void a_site_that_joins_during_a_pass_keeps_its_users(void **state)
 {
     (void)state;
@@ -664,6 +680,12 @@ static void a_mistake_in_the_file_changes_nothing_and_is_named(void **state)
         {"{'users': {'app': {'password': 1234}}}", "`password` is not a string"},
         {"{'users': {'new': {'password': 'secret'}, 'app': 'secret'}}", "the user app: its entry"},
         {"{'users': {}, 'app': {'password': 'secret'}}", "the field `app`"},
+        {"{'owner': 'ours', 'users': {}, 'app': {'password': 'secret'}}", "the field `app`"},
+        {"{'users': {'new': {'password': 'secret', 'app': {'password': 'secret'}}}}", "the user new: the field `app`"},
+        {"{'users': {'app': {'password': 'secret', 'prefixes': ['/app/']}}}", "the field `prefixes`"},
+        {"{'users': {'app': {'password': 'secret', 'ReadWrite': '/app/'}}}", "the field `ReadWrite`"},
+        {"{'users': {'app': {'password': 'secret', 'write': '/app/'}}}", "the field `write`"},
+        {"{'users': {}, 'ownr': 'ours'}", "the field `ownr`"},
         {"{'users': {}, 'owner': 1}", "`owner`"},
         {"{'users': {\n'app': {'password': secret}}}", "line 2"},
     };
@@ -677,6 +699,15 @@ static void a_mistake_in_the_file_changes_nothing_and_is_named(void **state)
         if (strstr(fake.last_event_text, rows[i].cause) == NULL || strstr(fake.last_event_text, "secret") != NULL)
             fail_msg("%s: %s", rows[i].cause, fake.last_event_text);
     }
+}
+
+static void a_field_that_cannot_grant_access_is_ignored(void **state)
+{
+    (void)state;
+    write_file("{'version': 2, 'owner': 'ours', 'users': {'app': {'comment': 'the shop', 'labels': {'team': 'a'}, "
+               "'password': 'secret', 'readWrite': ['/app/'], 'read': ['/shared/']}}}");
+    run_pass();
+    assert_app_is_applied();
 }
 
 static void the_owner_is_optional_and_a_list_may_be_null(void **state)
@@ -734,6 +765,7 @@ int main(void)
         TEST(a_sole_manager_applies_its_list_to_any_backup),
         TEST(beside_another_site_only_claimed_users_change),
         TEST(a_restore_at_one_of_several_sites_spares_the_others),
+        TEST(a_user_that_moved_to_another_site_survives_a_restore),
         TEST(a_site_that_joins_during_a_pass_keeps_its_users),
         TEST(an_upgraded_site_claims_the_users_with_its_label),
         TEST(a_lost_record_only_postpones_a_deletion),
@@ -751,6 +783,7 @@ int main(void)
         TEST(the_second_failure_warns_and_slows_the_retries),
         TEST(a_missing_or_invalid_file_deletes_no_user),
         TEST(a_mistake_in_the_file_changes_nothing_and_is_named),
+        TEST(a_field_that_cannot_grant_access_is_ignored),
         TEST(the_owner_is_optional_and_a_list_may_be_null),
         TEST(a_wildcard_is_applied_literally_and_reported),
         TEST(an_invalid_entry_does_not_block_the_next_user),
