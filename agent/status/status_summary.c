@@ -362,10 +362,14 @@ static void print_snapshots(const struct display *display, const json_t *status,
     if (!json_is_object(snapshots))
         return;
     if (json_is_object(last)) {
+        const char *place = json_text_of(last, "place");
+        /* The size is the database's, and a list of the location shows the file's. */
+        const char *size_note = strstr(place, ".db.gz") != NULL ? " before compression" : "";
+
         write_age(value_count(last, "age_seconds"), age);
         display_write_size(value_count(last, "bytes"), size);
-        summary_printf(sink, "snapshot", tone, "%s ago, %s, revision %lld: %.2000s", age, size,
-                       value_count(last, "revision"), json_text_of(last, "place"));
+        summary_printf(sink, "snapshot", tone, "%s ago, %s%s, revision %lld: %.2000s", age, size, size_note,
+                       value_count(last, "revision"), place);
     } else {
         summary_printf(sink, "snapshot", tone, "none yet%s",
                        value_is_true(snapshots, "is_taking") ? "; the first snapshot is in progress" : "");

@@ -294,6 +294,17 @@ static void alarms_are_shown_at_their_members(void **state)
     assert_contains(published, &wide, "  CORRUPT\n");
 }
 
+static void a_compressed_snapshot_says_which_size_is_shown(void **state)
+{
+    struct published_status *published = scene_well();
+
+    (void)state;
+    published->schedule.every_ms = 3600 * 1000;
+    published->tasks.last_snapshot = (struct taken_snapshot){
+        .revision = 4711, .bytes = 8123456, .at_s = (int64_t)time(NULL), .location = "s3://b/x.db.gz.age"};
+    assert_contains(published, &wide, "8.1 MB before compression, revision 4711: s3://b/x.db.gz.age\n");
+}
+
 static void scheduled_snapshots_are_shown(void **state)
 {
     static const struct {
@@ -494,6 +505,7 @@ int main(void)
         cmocka_unit_test(a_learner_that_blocks_joins_is_shown_with_a_remedy),
         cmocka_unit_test(a_joining_member_is_not_shown_as_down),
         cmocka_unit_test(alarms_are_shown_at_their_members),
+        cmocka_unit_test(a_compressed_snapshot_says_which_size_is_shown),
         cmocka_unit_test(scheduled_snapshots_are_shown),
         cmocka_unit_test(missing_data_is_shown_as_unknown),
         cmocka_unit_test(odd_names_fit),
