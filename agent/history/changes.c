@@ -216,6 +216,22 @@ static void suggest_undelete(const struct admin_command *admin, const struct cha
                 admin->settings->encoding.key_file[0] != '\0' ? " --decryption-key=FILE" : "");
 }
 
+static void print_table_hints(const struct listing *listing)
+{
+    enum { LONG_LIST_LINES = 50 };
+    const struct admin_command *admin = listing->admin;
+    const struct history_settings *history = &admin->settings->history;
+    const struct changes_list *list = &listing->list;
+
+    if (list->line_count > 0 && !list->has_times && history->from[0] == '\0')
+        admin_print(admin, "TIME is unknown, because etcd stores no times. With a continuous backup, add --from=%s.",
+                    backup_location(admin->settings));
+    else if (list->line_count > 0 && !list->has_times)
+        admin_print(admin, "TIME is unknown, because no continuous backup recorded these changes as they happened.");
+    if (list->line_count > LONG_LIST_LINES && !history->lists_deletes)
+        admin_print(admin, "To list only the deletes, add --deletes.");
+}
+
 static void print_summary(const struct listing *listing)
 {
     const struct admin_command *admin = listing->admin;
@@ -228,6 +244,7 @@ static void print_summary(const struct listing *listing)
                     listing->first, listing->last, list->revision_count);
     else
         admin_print(admin, "There is no change after revision %" PRIu64 ".", listing->last);
+    print_table_hints(listing);
     if (list->revision_count == 0 &&
         (admin->settings->operand_count > 0 || strchr(admin->settings->prefix, '*') != NULL))
         admin_print(admin,

@@ -191,6 +191,7 @@ bool changes_list_take(void *self, const struct change *change, struct usher_err
         list->shared_with_put = shared_bytes(&list->run, change->key);
     if (!change->is_delete && settings->history.lists_deletes)
         return true;
+    list->has_times |= measured_ms(change) > 0;
     add_to_group(&list->open, change);
     if (change->is_delete)
         add_to_group(&list->open_deletes, change);

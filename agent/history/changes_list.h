@@ -22,6 +22,7 @@ struct changes_list {
     const struct admin_command *admin;
     uint64_t read_count, line_count, revision_count; /* changes read; table lines; selected revisions */
     uint64_t newest_read;                            /* the last revision, selected or not; 0 = none */
+    bool has_times;                                  /* of at least one selected change */
     struct change_group open, open_deletes;          /* the revision that is being read; its deletes alone */
     struct change_group run;                         /* the latest deletes that one `undelete` would undo */
     int64_t last_delete_ms;                          /* of that run; 0 = unknown */

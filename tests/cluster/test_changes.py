@@ -90,6 +90,17 @@ def test_deletes_of_one_key_at_a_time_are_undone_together(start):
     assert etcd.keys(b"/app/") == wanted
 
 
+def test_the_table_says_how_to_get_times_and_fewer_lines(start):
+    etcd = start()
+    assert "TIME" not in changes(etcd).stdout
+    etcd.put(numbered(60), batch=1)
+    text = changes(etcd).stdout
+    assert "etcd stores no times" in text and "--from=LOCATION" in text and "--deletes" in text
+    assert "--deletes" not in changes(etcd, "--to-revision=5").stdout
+    etcd.delete(b"/app/")
+    assert "--deletes" not in changes(etcd, "--deletes", "--keys").stdout
+
+
 def test_revisions_outside_the_history_are_refused(start):
     etcd = start()
     assert listed(etcd)[0] == []
