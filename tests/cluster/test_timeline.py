@@ -235,6 +235,27 @@ def test_a_time_between_two_clusters_names_the_later_one(location):
     assert "replaced" in result["text"] and f"cluster {OTHER:x}" in result["text"]
 
 
+@pytest.mark.parametrize("earlier, later", [(CLUSTER, OTHER), (OTHER, CLUSTER)])
+def test_ranges_are_listed_by_time(location, earlier, later):
+    location.add_snapshot(BASE, cluster=earlier)
+    location.add_segment(11, 20, cluster=earlier)
+    location.add_segment(21, 30, cluster=earlier)
+    location.add_snapshot(LATER, cluster=later)
+    location.add_segment(41, 50, cluster=later)
+    assert location.spans("ranges") == [(BASE, 30), (LATER, 50)]
+    table = location.run("snapshot", location.text, "--list").stdout
+    assert re.findall(r"^restorable +\d+ +\d+ +(\w+)", table, re.M) == [f"{earlier:x}", f"{later:x}"]
+
+
+def test_changes_explain_missing_times(location):
+    def changes(*flags):
+        return location.run("changes", f"--from={location.text}", f"--data-dir={location.out.parent}", *flags).stdout
+    location.fill()
+    assert "TIME is unknown" in changes("--from-revision=2", f"--to-revision={BASE}")
+    for flags in [], ["--keys"]:
+        assert "Read revisions" in changes(*flags) and "TIME is unknown" not in changes(*flags)
+
+
 def test_a_location_without_segments(location):
     location.add_snapshot(BASE)
     newest = location.add_snapshot(LATER)

@@ -85,6 +85,30 @@ bool timeline_next_cluster(const struct timeline *timeline, struct timeline_exte
     return cluster_id_is_known(next);
 }
 
+static bool is_earlier(const struct timeline_segment *one, const struct timeline_segment *other)
+{
+    return one->time != other->time ? one->time < other->time : one->cluster.value < other->cluster.value;
+}
+
+bool timeline_next_cluster_by_time(const struct timeline *timeline, struct timeline_extent *extent)
+{
+    const struct timeline_segment *current = NULL, *next = NULL;
+
+    for (size_t i = 0; i < timeline->segment_count && current == NULL; i++)
+        if (cluster_id_equals(timeline->segments[i].cluster, extent->cluster))
+            current = &timeline->segments[i];
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        const struct timeline_segment *segment = &timeline->segments[i];
+        bool is_first = i == 0 || !cluster_id_equals(timeline->segments[i - 1].cluster, segment->cluster);
+        if (is_first && cluster_id_is_known(segment->cluster) && (current == NULL || is_earlier(current, segment)) &&
+            (next == NULL || is_earlier(segment, next)))
+            next = segment;
+    }
+    if (next != NULL)
+        *extent = timeline_extent_of(timeline, next->cluster);
+    return next != NULL;
+}
+
 /* The rules of snapshot_series_newest(), applied to the segments. */
 struct timeline_choice timeline_choose_newest(const struct timeline *timeline)
 {

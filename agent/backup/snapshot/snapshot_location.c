@@ -222,7 +222,7 @@ static bool next_span(const struct timeline *timeline, struct timeline_extent *e
 {
     while (!extent->has_segments || !timeline_next_span(timeline, extent, span)) {
         *span = (struct timeline_span){0};
-        if (!timeline_next_cluster(timeline, extent))
+        if (!timeline_next_cluster_by_time(timeline, extent))
             return false;
     }
     return true;

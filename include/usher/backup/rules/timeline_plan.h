@@ -50,6 +50,8 @@ struct timeline_extent {
 struct timeline_extent timeline_extent_of(const struct timeline *timeline, struct cluster_id cluster);
 /* Advances *extent, which starts zeroed, to the cluster with the next higher ID. Returns false after the last. */
 bool timeline_next_cluster(const struct timeline *timeline, struct timeline_extent *extent);
+/* The same, but only for the clusters that have segments, and in the order in which their first segments ended. */
+bool timeline_next_cluster_by_time(const struct timeline *timeline, struct timeline_extent *extent);
 
 struct timeline_choice {
     struct cluster_id cluster;
