@@ -29,6 +29,23 @@ static bool is_chosen(const struct restore_run *run, const struct restore_source
            strcmp(source->name, chosen->is_volume ? run->admin->settings->join.slot_name : chosen->name) == 0;
 }
 
+static bool has_target(const struct restore_run *run)
+{
+    const struct history_target *target = &run->admin->settings->history.to;
+
+    return target->revision != 0 || target->time_ms != 0;
+}
+
+/* For a chosen source that has no row among the others. "changes" is the row of the whole continuous backup. */
+static const char *chosen_kind(const struct restore_run *run)
+{
+    if (run->facts.chosen.is_volume)
+        return "volume";
+    if (has_target(run))
+        return "target";
+    return run->history.segment_count > 0 ? "replayed" : "snapshot";
+}
+
 void restore_report_sources(const struct restore_run *run)
 {
     const struct restore_facts *facts = &run->facts;
@@ -54,11 +71,7 @@ void restore_report_sources(const struct restore_run *run)
         is_listed |= is_it;
     }
     if (facts->is_staged && !is_listed)
-        report_row(run, true,
-                   facts->chosen.is_volume          ? "volume"
-                   : run->history.segment_count > 0 ? "changes"
-                                                    : "snapshot",
-                   facts->chosen.revision, facts->chosen.at_s, facts->chosen.name);
+        report_row(run, true, chosen_kind(run), facts->chosen.revision, facts->chosen.at_s, facts->chosen.name);
 }
 
 static void report_warnings(const struct restore_run *run)
@@ -67,9 +80,11 @@ static void report_warnings(const struct restore_run *run)
     const struct join_facts *local = run->facts.local;
     const struct restore_source *newer = restore_newer_source(&run->facts);
     struct etcd_version version = version_parse(local->etcd_version);
+    /* The user who names a revision or a time wants to go back, but not further than that. */
+    bool is_older_on_purpose = has_target(run) && run->history.ends_before_target[0] == '\0';
     char source[SOURCE_TEXT_BYTES];
 
-    if (newer != NULL) {
+    if (newer != NULL && !is_older_on_purpose) {
         restore_describe_source(newer, source, sizeof source);
         admin_print(run->admin, "warning: %s is newer than the chosen source", source);
     }

@@ -92,6 +92,7 @@ def test_a_running_cluster_goes_back_to_a_time_and_then_forward_on_its_old_timel
     with nothing_changes(west):
         plan = west.exec(pod, "restore", west.location, f"--to-time={moment}", "--dry-run").stdout.decode()
         assert f"Revision {early.revision}, received at" in plan, plan
+        assert "\n> target " in plan and plan.count("\n  changes ") == 1 and "newer than the chosen" not in plan, plan
         assert restore(west, f"--to-revision={late.revision + 1}") == (3, "target-not-in-backup")
     assert west.kubectl.usher("restore", "--from", west.location, f"--to-time={moment}", "--yes").outcome == COMPLETE
     assert_restored(west, early, above=late.revision)
