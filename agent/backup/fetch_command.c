@@ -52,6 +52,18 @@ static bool save_origin(const char *path, const struct timeline_result *result, 
 }
 
 /* The file gets its name last, so that the agent never reads one whose password is half reset. */
+/* The parent reports a failure in one long line, among all that it has observed. A wrong or missing key lasts until
+ * the user acts, so it gets a short line of its own, once. */
+static void warn_of_key(enum reason reason)
+{
+    static enum reason warned;
+
+    if ((reason != REASON_STORE_KEY_MISSING && reason != REASON_STORE_KEY_WRONG) || reason == warned)
+        return;
+    warned = reason;
+    fprintf(stderr, JOB_WARNING_PREFIX "%s. Next: %s\n", reason_sentence(reason), reason_remedy(reason));
+}
+
 static bool fetch(const struct settings *settings, struct store *store, struct usher_error *err)
 {
     const char *path = settings->operands[1];
@@ -73,6 +85,8 @@ static bool fetch(const struct settings *settings, struct store *store, struct u
         return true;
     }
     (void)unlink(unfinished);
+    if (settings->is_scheduled)
+        warn_of_key(store_result(store)->reason);
     return false;
 }
 

@@ -99,6 +99,17 @@ def test_a_comment_does_not_hide_a_recipient(bed, key, other):
     assert not is_refused(f"{key.public} # first\n# retired: {other.public}\n")
 
 
+def test_a_bootstrap_reports_a_missing_key_in_a_short_line(bed, key):
+    (bed.folder / "source").write_bytes(age(snapshot(), "-r", key.public))
+    pod, = bed.set(1)
+    pod.flags["restore-from"] = f"file:{bed.folder}/source"
+    pod.begin()
+    log = pod.folder / "init.log"
+    wait_until(lambda: log.exists() and "no-snapshot" in log.read_text(), "init waits for the snapshot")
+    line, = [line for line in log.read_text().splitlines() if "the backup is encrypted, and no private key" in line]
+    assert "restore.decryptionKeySecret" in line and len(line) < 450, line
+
+
 def test_key_files_as_people_save_them(bed, check, key, other):
     content, file = age(snapshot(), "-r", key.public), bed.folder / "saved"
     windows = key.text.replace("\n", "\r\n")
