@@ -33,7 +33,8 @@
     X(148, TWO_ENTRIES, "two-entries", "-", "two members match this pod, by peer URL or by the ID in the set record",  \
       "check `etcdctl member list`, and remove the wrong member by its ID")                                            \
     X(149, NO_QUORUM_WAIT, "no-quorum-wait", "J15", "cannot join: the cluster responds, but has no quorum",            \
-      "start the members that are down")                                                                               \
+      "start the members that are down: `etcd-usher status` lists them. If a majority is permanently lost, see "       \
+      "docs/disaster-recovery.md")                                                                                     \
     X(150, REMOVAL_SPACING, "removal-spacing", "J11",                                                                  \
       "waiting before rejoining: etcd rejects a member ID that was removed in the same second", NO_REMEDY)             \
     X(152, NOTES_UNREADABLE, "notes-unreadable", "-",                                                                  \
@@ -43,8 +44,7 @@
     X(154, LEARNER_BEFORE_US, "learner-before-us", "J10",                                                              \
       "waiting to join: another member is a learner, and etcd's learner limit is reached",                             \
       NO_ACTION("nothing while that learner is catching up. If it never starts, it blocks all joins: start its pod, "  \
-                "or remove "                                                                                           \
-                "it by its ID"))                                                                                       \
+                "or remove it with `etcd-usher remove-member`"))                                                       \
     X(155, VOLUME_TOO_SMALL, "volume-too-small", "J10",                                                                \
       "cannot join: this volume has too little free space for the cluster's database",                                 \
       "expand the volume, or free space on it (`etcd-usher archives` lists old data directories). Other pods can "     \
@@ -55,7 +55,7 @@
     X(157, NAME_UNKNOWN, "name-unknown", "J10",                                                                        \
       "cannot join: the host name in another member's peer URL does not resolve from here",                            \
       "check that member's pod, its Service and DNS. If it is at another site, add its name to this site's DNS. If "   \
-      "the member is permanently gone, remove it by its ID")                                                           \
+      "the member is permanently gone, remove it with `etcd-usher remove-member`")                                     \
     X(158, MEMBER_ELSEWHERE, "member-elsewhere", "J10",                                                                \
       "cannot join: a running member is unreachable at its registered peer URL",                                       \
       NO_ACTION("nothing if its address has just changed: its agent updates the member list. Otherwise make that URL " \
@@ -64,7 +64,8 @@
     X(159, NAMES_UNCLEAR, "names-unclear", "J10", "waiting to join: DNS lookups for the peer URLs get no response",    \
       NO_ACTION("nothing: after 10 s the agent continues without this check"))                                         \
     X(160, VOTER_AWAY, "voter-away", "J10", "cannot join while a voter is unavailable",                                \
-      "start that voter. If it is permanently gone, remove it by its ID")                                              \
+      "start that voter: `etcd-usher status` shows which one is down. If it is permanently gone, remove it with "      \
+      "`etcd-usher remove-member`")                                                                                    \
     X(161, START_AWAITED, "start-awaited", "J9",                                                                       \
       "starting etcd as the unstarted voter registered at this peer URL: the quorum needs it", NO_REMEDY)              \
     X(170, NOBODY_CALLS, "nobody-calls", "J9",                                                                         \

@@ -22,10 +22,10 @@
     X(408, STAY_LAST_VOTER, "stay-last-voter", "I3", "this member stays in the cluster because it is the last voter",  \
       NO_REMEDY)                                                                                                       \
     X(409, LEAVE_NO_QUORUM, "leave-no-quorum", "Leave", "cannot remove this member: no quorum is reachable",           \
-      "start the missing voters. If this pod stops first, remove its member by ID afterwards")                         \
+      "start the missing voters. If this pod stops first, remove its member with `etcd-usher remove-member`")          \
     X(410, LEAVE_QUORUM, "leave-quorum", "Quorum rule",                                                                \
       "removing this member would leave too few healthy voters for a quorum",                                          \
-      "start the missing voters. If this pod stops first, remove its member by ID afterwards")                         \
+      "start the missing voters. If this pod stops first, remove its member with `etcd-usher remove-member`")          \
     X(411, LEAVE_MOVE_LEADER, "leave-move-leader", "Leave",                                                            \
       "this member is the leader: transferring the leadership before it leaves the cluster", NO_REMEDY)                \
     X(412, LEAVE_REMOVE, "leave-remove", "Leave", "removing this member from the cluster", NO_REMEDY)                  \

@@ -113,6 +113,17 @@ static void an_untrusted_server_may_use_auto_tls(void **state)
     assert_non_null(strstr(reason_remedy(REASON_ACCESS_THEIR_CERTIFICATE), "--auto-tls"));
 }
 
+static void the_reasons_of_an_outage_name_a_command(void **state)
+{
+    static const enum reason reasons[] = {REASON_VOTER_AWAY, REASON_NAME_UNKNOWN, REASON_LEARNER_BEFORE_US,
+                                          REASON_LEAVE_NO_QUORUM, REASON_LEAVE_QUORUM};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++)
+        assert_non_null(strstr(reason_remedy(reasons[i]), "`etcd-usher remove-member`"));
+    assert_non_null(strstr(reason_remedy(REASON_NO_QUORUM_WAIT), "`etcd-usher status`"));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -123,6 +134,7 @@ int main(void)
         cmocka_unit_test(every_declared_reason_is_listed_with_its_name),
         cmocka_unit_test(a_remedy_that_needs_no_action_is_marked),
         cmocka_unit_test(an_untrusted_server_may_use_auto_tls),
+        cmocka_unit_test(the_reasons_of_an_outage_name_a_command),
     };
     return cmocka_run_group_tests_name("reason", tests, NULL, NULL);
 }
