@@ -97,6 +97,7 @@ static void the_window_follows_the_keys(void **state)
             fail_msg("%s: depth %zu, limit %zu", rows[i].name, next.depth, next.limit);
     }
     assert_int_equal(undelete_next_window((struct undelete_window){0, 1}, &(struct undelete_page){0}, 0).depth, 0);
+    assert_int_equal(undelete_next_window((struct undelete_window){1, 1}, &(struct undelete_page){0}, 0).depth, 0);
 }
 
 int main(void)
