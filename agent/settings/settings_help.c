@@ -43,8 +43,6 @@ static const struct flag_help {
     {"transformer", "program that converts v2 nodes to v3 keys, as for `etcdctl migrate`"},
     {"writers-moved", "confirm that no client writes through v2 any more: compare every key and finish the import"},
     {"etcd-flags", "all flags of this pod's etcd, as one argument, to compare with those of the cluster"},
-    {"ignore-checks",
-     "comma-separated checks to report only as warnings; not those of quorum, versions or cluster identity"},
     {"listen-for", "how long to listen on the peer port, so that the other site can test it with --reach"},
     {"reach", "only check whether these URLs are reachable from here"},
     {"inventory", "ConfigMap that lists the Secrets that must never be regenerated"},
@@ -96,6 +94,9 @@ static const struct flag_help {
      "otherwise refuse)"},
     {"unreadable-data", "refuse | archive: what to do with a corrupt WAL"},
     {"keep-archives", "number of archives with a WAL to keep; data that a restore replaced is not counted"},
+    {"ignore-checks",
+     "comma-separated checks to report only as warnings; not those of quorum, versions or cluster identity. "
+     "A join can skip only peer-url-proxied"},
     {"promote-samples", "consecutive polls in which a learner must be caught up before it is promoted"},
     {"promote-orphans",
      "own | never: whether to promote learners of this StatefulSet that their own agent does not promote"},

@@ -430,7 +430,7 @@ const struct setting settings_table[] = {
     {"s3-sse", {NULL}, ENUM(s3.encryption, s3_encryptions), NULL, "TYPE", FOR_STORE},
     {"s3-sse-kms-key-id", {NULL}, TRIMMED(s3.kms_key_id), NULL, "KEY", FOR_STORE},
     {"etcd-flags", {NULL}, TEXT(etcd_flags), NULL, "FLAGS", FOR_PREFLIGHT},
-    {"ignore-checks", {NULL}, TEXT(ignored_checks), NULL, "NAMES", FOR_PREFLIGHT},
+    {"ignore-checks", {NULL}, TEXT(ignored_checks), NULL, "NAMES", FOR_PREFLIGHT | FOR_AGENT},
     {"listen-for", {NULL}, DURATION(listen_for_ms), "0", "DURATION", FOR_PREFLIGHT},
     {"reach", {NULL}, URLS(reach_urls), NULL, "URLS", FOR_PREFLIGHT},
     {"watch", {NULL}, SWITCH(watches), "false", NULL, FOR_STATUS},

@@ -61,6 +61,20 @@ def test_the_member_is_added_only_after_the_correction(bed, names, proxy, whose)
     bed.check(pods)
 
 
+def test_the_check_can_be_ignored(bed, names, proxy):  # noqa: F811
+    """The new member's etcd is never started, so the proxy's answer does not matter."""
+    voter, new = named_set(bed, names, 2, leave="asked")
+    use_proxy(new, proxy, new)
+    grow(bed, names, [voter])
+    appear(new, names)
+    assert stops(preflight(new, f"--ignore-checks={REASON}")) == []
+    new.env_extra["USHER_IGNORE_CHECKS"] = f"silent,{REASON}"
+    new.new_life()
+
+    assert new.init().returncode == 0
+    assert len(bed.members(voter)) == 2
+
+
 def test_a_member_that_restarts_with_a_proxy_names_it(bed, names, proxy):  # noqa: F811
     pods = named_set(bed, names, 3, leave="asked")
     grow(bed, names, pods)

@@ -1,5 +1,7 @@
 #include "observe_needs.h"
 
+#include <string.h>
+
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
 
@@ -72,6 +74,18 @@ static void observe_times(struct usher *usher)
     facts->learner_gone_ms = usher_learner_gone_ms(usher);
 }
 
+/* Only the operator can know that a proxy forwards the peers' traffic for every member. */
+static bool ignores_proxy(const struct settings *settings)
+{
+    char list[sizeof settings->ignored_checks], *rest = list;
+
+    memcpy(list, settings->ignored_checks, sizeof list);
+    while (rest != NULL)
+        if (strcmp(strsep(&rest, ","), reason_name(REASON_PEER_URL_PROXIED)) == 0)
+            return true;
+    return false;
+}
+
 static void read_fact(struct usher *usher, const struct join_need *need)
 {
     struct join_facts *facts = &usher->facts;
@@ -102,7 +116,10 @@ static void read_fact(struct usher *usher, const struct join_need *need)
     case JOIN_FACT_LOG: observe_log(usher); break;
     case JOIN_FACT_V2_KEYS: observe_v2_keys(usher); break;
     case JOIN_FACT_TRIAL: observe_trial(usher); break;
-    case JOIN_FACT_PROXY: observe_proxy(usher); break;
+    case JOIN_FACT_PROXY:
+        if (!ignores_proxy(usher->settings))
+            observe_proxy(usher);
+        break;
     case JOIN_FACT_SYNC: observe_sync(usher); break;
     case JOIN_FACT_NONE:
     case JOIN_FACT_COUNT: break;

@@ -173,6 +173,7 @@ static const char *const ignorable[] = {
     "peer-files-unusable",
     "peer-not-trusted",
     "peer-port-taken",
+    "peer-url-proxied",
     "quota-below-database",
     "refused",
     "round-trip-over-election",

@@ -79,8 +79,7 @@ static void quorum_versions_and_identity_are_mandatory(void **state)
     struct finding check;
     static const char mandatory[] =
         "no-cluster no-quorum kept-out voter-away version-too-new version-needs-patch version-too-old v2-keys "
-        "downgrade-is-on clusters-disagree init-waits own-url-held peer-url-taken single-member-too-old "
-        "peer-url-proxied";
+        "downgrade-is-on clusters-disagree init-waits own-url-held peer-url-taken single-member-too-old";
 
     (void)state;
     for (size_t i = 0; preflight_check_at(i, &check); i++)

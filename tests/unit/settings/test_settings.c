@@ -277,6 +277,7 @@ static void help_shows_every_flag(void **state)
                                          "shrink-at",
                                          "enable-auth",
                                          "users-file",
+                                         "ignore-checks",
                                          "reset-root-password"};
     char *text = NULL, *line, *rest;
     size_t length = 0, shown = 0;
