@@ -6,9 +6,12 @@ what the block before it prints: each of its lines must be found again, with oth
 """
 import json
 import os
+import pty
 import re
+import selectors
 import shutil
 import subprocess
+import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -22,6 +25,7 @@ ALL = (*READ_ME, "docs/across-clusters.md", "docs/applications.md", "docs/backup
        "docs/drop-in-files.md",
        "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/migrate-manually.md",
        "docs/migration-details.md", "docs/monitoring.md",
+       "docs/on-call.md", "docs/production.md", "docs/restore.md",
        "docs/plugin.md", "docs/scaling.md", "docs/security.md", "docs/storage.md", "docs/tls.md", "docs/troubleshooting.md", "docs/undo-a-delete.md",
        "docs/tutorial.md", "docs/upgrades.md")
 BY_MACHINES = ("docs/from-kubeadm.md", "docs/migrate-machines.md", "docs/without-kubernetes.md")  # typed on machines, by tests/cluster/test_guide*.py
@@ -30,10 +34,10 @@ NOT_RUN = {  # blocks that no test runs as they stand, and why
     ("docs/tutorial.md", "1. Create a Kubernetes cluster / Build the agent's image"): "the lab takes the place of kind",
     ("docs/tutorial.md", "7. Clean up / Delete the Kubernetes cluster"): "the lab takes the place of kind",
     ("README.md", "Try it"): "make's own families, not a cluster's commands: .ci and `make check` run them",
-    ("README.md", "Try it by hand"): "processes on this machine: tests/cluster/test_readme.py types them",
 }
 TOOLS = ("kubectl", "helm", "etcdctl", "etcdutl")
 LIMIT_S = 600  # for one block
+QUESTION = re.compile(rb'\[y/N\] |Type "?yes"?[a-z ]*: ')  # the plugin's confirmation, and the agent's
 
 
 @dataclass
@@ -97,6 +101,31 @@ def allow_shared_nodes(values):
     values.write_text(values.read_text(encoding="utf-8").replace("separateNodes: auto", "separateNodes: preferred"), encoding="utf-8")
 
 
+def run_answering(command, answer, timeout, **options):
+    """Like subprocess.run with captured text, but standard input is a terminal, on which `answer` is typed at each confirmation.
+    Nothing is typed ahead, because an earlier `kubectl exec -i` could consume it."""
+    keyboard, terminal = pty.openpty()
+    with open(keyboard, "wb", 0) as keys, open(terminal, "rb", 0) as stdin, selectors.DefaultSelector() as selector, \
+            subprocess.Popen(command, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **options) as process:
+        printed, answered, deadline = {process.stdout: b"", process.stderr: b""}, 0, time.monotonic() + timeout
+        for stream in printed:
+            selector.register(stream, selectors.EVENT_READ)
+        while selector.get_map():
+            if time.monotonic() >= deadline:
+                process.kill()
+                raise subprocess.TimeoutExpired(command, timeout, *printed.values())
+            for ready, _ in selector.select(deadline - time.monotonic()):
+                piece = os.read(ready.fd, 65536)
+                printed[ready.fileobj] += piece
+                if not piece:
+                    selector.unregister(ready.fileobj)
+            asked = sum(len(QUESTION.findall(text)) for text in printed.values())
+            keys.write(f"{answer}\n".encode() * (asked - answered))
+            answered = asked
+        texts = [text.decode(errors="replace").replace("\r\n", "\n") for text in printed.values()]
+        return subprocess.CompletedProcess(command, process.wait(timeout), *texts)
+
+
 class Walk:
     """One person who follows a guide: a folder with a copy of the tree's charts, a kubeconfig, words for the guide's own words."""
 
@@ -120,13 +149,16 @@ class Walk:
             text = re.sub(rf"(?<![A-Z_-]){word}(?![A-Z_]|-[A-Z])", self.words[word], text)
         return text
 
-    def shell(self, text):
-        return subprocess.run(["bash", "-euo", "pipefail", "-c", text], cwd=self.folder, env={**os.environ, **self.env}, capture_output=True,
-                              text=True, timeout=self.limit, check=False)
+    def shell(self, text, answer=None):
+        command, options = ["bash", "-euo", "pipefail", "-c", text], {"cwd": self.folder, "env": {**os.environ, **self.env}, "timeout": self.limit}
+        if answer is not None:
+            return run_answering(command, answer, **options)
+        return subprocess.run(command, capture_output=True, text=True, check=False, **options)
 
-    def run(self, where, wait_s=0, **words):
+    def run(self, where, wait_s=0, answer=None, **words):
         """All lines of the block, each by the shell of a person: an exit status other than 0 fails, and so does what is shown and not seen.
-        With `wait_s`, a block that only reads is repeated for up to that long, until it prints what is shown."""
+        With `wait_s`, a block that only reads is repeated for up to that long, until it prints what is shown.
+        `answer` is typed at each confirmation: "y" for the plugin, "yes" for the agent."""
         self.words.update(words)
         block = self.guide.block(where)
         print(f"\n== {self.guide.name}: {where}")
@@ -135,7 +167,7 @@ class Walk:
         assert not left, f"nothing was put in the place of {left} in: {text}"
 
         def attempt():
-            done = self.shell(text)
+            done = self.shell(text) if answer is None else self.shell(text, answer)
             self.said = done.stdout + done.stderr
             print(f"{text}\n{self.said}")
             missing = [line for line in block.shown if line.strip() not in ("", "...") and not is_seen(self.filled(line), self.said)]
@@ -175,7 +207,7 @@ def load_images(lab):
 
 
 def name_images(lab):
-    """The usual ones get the names that the charts have, too: what is typed names no image."""
+    """Also tags the usual images with the chart's default names, which most tests install. test_guides_covered.py checks that no page relies on that."""
     values = yaml.safe_load((ROOT / "charts/etcd/values.yaml").read_text(encoding="utf-8"))
     names = {"etcd-usher:test": values["usher"]["image"], "quay.io/coreos/etcd:v3.6.18": values["image"]}
     for node in lab.nodes.values():
