@@ -280,8 +280,8 @@ def test_a_restore_is_undone_from_the_archive(bed, deploy):
     west, snapshot, original = start_with_snapshot(deploy, pods)
     assert west.kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
     mistaken = assert_replaced(original, pods, lacks=["later"])
-    manual = (Path(__file__).parents[2] / "docs/backup-restore.md").read_text()
-    path = re.search(r"etcd-usher restore /var/lib/etcd/ARCHIVE/(\S+) --yes", manual)[1]
+    manual = (Path(__file__).parents[2] / "docs/restore.md").read_text()
+    path = re.search(r"etcd-usher restore /var/lib/etcd/ARCHIVE/([^\s`]+)`", manual)[1]
     undone = west.exec(pods[1], "restore", archives_of(pods[1])[0] / path, "--yes")
     assert undone.returncode == 0, undone.stderr
     assert_replaced(mistaken, pods, has=["kept", "later"], lacks=["accepted"])

@@ -157,12 +157,12 @@ def test_volumes_grow_and_members_are_replaced(cluster):
 
     members = release.ids()
     with cluster.writing("replace a member", replaced=1):
-        walk.run("Replace a member")
+        walk.run("Replace a member", answer="y")
     assert [pod for pod, member in release.ids().items() if member != members[pod]] == ["etcd-1"]
 
     cluster.refuses("persistence.storageClass=faster", "Change the storage class")
     with cluster.writing("change the storage class", replaced=3):
-        walk.run("Change the storage class")
+        walk.run("Change the storage class", answer="y")
     volumes = [(claim["spec"]["storageClassName"], claim["status"]["capacity"]["storage"]) for claim in claims(release).values()]
     assert volumes == [("faster", "16Gi")] * 3
 

@@ -98,7 +98,7 @@ def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
     refused = walk.shell(f"kubectl usher restore --from {snapshot} --yes")
     assert refused.returncode == 3 and "--reset-root-password" in refused.stdout + refused.stderr, refused
     began = time.monotonic()
-    walk.run("With GitOps / Restore", SNAPSHOT=snapshot)
+    walk.run("With GitOps / Restore", answer="y", SNAPSHOT=snapshot)
     print(f"recovered by a restore in {time.monotonic() - began:.0f} s")
     check_recovered(release, walk, lost, ["a"])
 
@@ -132,7 +132,7 @@ def test_a_rehearsal_and_a_recovery_with_everything_that_we_recommend(town, name
     env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
     env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
     words = {"CREDENTIALS": "s3.env", "VALUES": "values.yaml", "LOCATION": LOCATION, "KEY_FILE": "backup.key"}
-    rehearsal = guides.Walk("docs/backup-restore.md", tmp_path, env, {**words, "REHEARSAL": f"{namespace}-copy"})
+    rehearsal = guides.Walk("docs/restore.md", tmp_path, env, {**words, "REHEARSAL": f"{namespace}-copy"})
     walk = guides.Walk("docs/disaster-recovery.md", tmp_path, env, {**words, "NAMESPACE": namespace})
     (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
     recipient = walk.shell("age-keygen -o backup.key 2>/dev/null; age-keygen -y backup.key").stdout.strip()
@@ -166,14 +166,14 @@ def test_a_rehearsal_and_a_recovery_with_everything_that_we_recommend(town, name
 
 
 def rehearse(walk):
-    assert walk.guide.name == "docs/backup-restore.md"
+    assert walk.guide.name == "docs/restore.md"
     walk.run("Rehearse a restore / Prepare")
     walk.run("Rehearse a restore / Install")
     walk.run("Rehearse a restore / Check")
 
 
 def end_rehearsal(walk):
-    assert walk.guide.name == "docs/backup-restore.md"
+    assert walk.guide.name == "docs/restore.md"
     walk.run("Rehearse a restore / Delete")
 
 

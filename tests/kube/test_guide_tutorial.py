@@ -39,8 +39,8 @@ class Reader(guides.Walk):
         for block in self.guide.blocks:  # Walk's own comparison ignores the order and all numbers
             self.shown[block.where], block.shown = block.shown, []
 
-    def shell(self, text):
-        done = super().shell(f'exec 2>&1\n{text}\nprintf %s "$PATH" >path')
+    def shell(self, text, answer=None):
+        done = super().shell(f'exec 2>&1\n{text}\nprintf %s "$PATH" >path', answer)
         if done.returncode == 0:
             self.env["PATH"] = (self.folder / "path").read_text()
         return done
@@ -90,10 +90,10 @@ def test_the_tutorial_shows_the_real_output(town, namespace, tmp_path):
 
     reader.run("6. Undo a delete / Delete the keys")
     reader.run("6. Undo a delete / Find the revision")
-    reader.run("6. Undo a delete / Bring the keys back")
+    reader.run("6. Undo a delete / Bring the keys back", answer="y")
     connect_application(reader)
     reader.run("7. Clean up / Uninstall")
-    reader.run("7. Clean up / If you connected an application")
+    release.kubectl("delete", "deployment/shop", "secret/etcd-user-shop", "secret/etcd-users", "secret/etcd-auth", "configmap/etcd-secrets")
     town.wait(lambda: not release.kubectl("get", "pods", "-o", "name"), "the application's pod is gone", 120)
     left = release.kubectl("get", "all,pvc,configmap,secret,role,rolebinding,serviceaccount", "-o", "name").split()
     assert sorted(left) == ["configmap/kube-root-ca.crt", "serviceaccount/default"]

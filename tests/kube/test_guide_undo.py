@@ -1,4 +1,5 @@
 """From an accidental delete to the keys being back, as the manual has it, with the production values. Run with -s to see the commands."""
+import contextlib
 import json
 import re
 import shlex
@@ -64,10 +65,12 @@ def test_deleted_keys_come_back(town, namespace, tmp_path):
     expected |= user.values()
 
     assert lists_delete(walk.run("Bring the keys back / Find the revision"), deleted_at, COUNT + 2)
-    walk.run("Bring the keys back / Write the keys", REVISION=str(deleted_at - 1))
+    walk.run("Bring the keys back / Write the keys", answer="y", REVISION=str(deleted_at - 1))
     assert user.values() == expected and "lease-expired" in walk.said
 
     walk.run("Without the plugin", REVISION=str(user.delete() - 1))
+    assert "dry run" in walk.said and not user.values()
+    user.type(walk.filled(walk.guide.block("Without the plugin").commands()[-1]).replace("--dry-run", "--yes"))
     assert user.values() == expected
 
     user.run("kubectl usher snapshot save etcd.db")
@@ -87,13 +90,25 @@ def wait_until_shipped(user):
     return revision
 
 
-def restore(user, flags):
+@contextlib.contextmanager
+def new_cluster(user, label):
     old, began = cluster_id(user.release), time.monotonic()
-    assert "Done." in user.run(f"kubectl usher restore --from {LOCATION} --decryption-key backup.key --yes {flags}")
-    print(f"FIGURES restore {flags}: {time.monotonic() - began:.0f} s")
+    yield
+    print(f"FIGURES restore {label}: {time.monotonic() - began:.0f} s")
     client.HEADERS_OF.clear()  # the tokens belong to the old cluster
     user.release.check(3)
     assert cluster_id(user.release) != old
+
+
+def restore(user, flags):
+    with new_cluster(user, flags):
+        assert "Done." in user.run(f"kubectl usher restore --from {LOCATION} --decryption-key backup.key --yes {flags}")
+
+
+def restore_to_time(user, moment):
+    walk = user.guide("docs/restore.md", LOCATION=LOCATION, KEY_FILE="backup.key", TIME=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(moment)))
+    with new_cluster(user, "--to-time"):
+        assert "Done." in walk.run("Restore to a revision or time", answer="y")
 
 
 @pytest.mark.slow
@@ -117,7 +132,7 @@ def test_continuous_encrypted_backup(town, namespace, tmp_path, s3_url):  # noqa
     assert ".age" in user.run("kubectl usher snapshot verify --decryption-key backup.key")
 
     walk = user.guide(GUIDE, PREFIX=shlex.quote(PREFIX), LOCATION=LOCATION, KEY_FILE="backup.key", REVISION=str(deleted_at - 1))
-    assert lists_delete(walk.run("If the revision is compacted"), deleted_at, COUNT) and user.values() == expected
+    assert lists_delete(walk.run("If the revision is compacted", answer="y"), deleted_at, COUNT) and user.values() == expected
 
     before = cluster_id(release), release.uids()
     for key in ("", "--decryption-key wrong.key"):
@@ -129,7 +144,7 @@ def test_continuous_encrypted_backup(town, namespace, tmp_path, s3_url):  # noqa
     town.wait(lambda: time.time() > moment, "the next second", 10)
     user.put("too-late")
     wait_until_shipped(user)
-    restore(user, time.strftime("--to-time %Y-%m-%dT%H:%M:%SZ", time.gmtime(moment)))
+    restore_to_time(user, moment)
     assert user.values() == expected and "too-late" not in read_keys(release.addresses()[0]) and not lost_writes(release, writer.writes)
 
     wait_until_shipped(user)

@@ -123,7 +123,7 @@ def test_restores(cluster):
         await_log(release, pod, "remains-wait")
     walk.run("If only one of the two volumes is lost / If all WAL volumes are lost")
     assert walk.said.count("revision") == 3
-    walk.run("If only one of the two volumes is lost / Restore the file")
+    walk.run("If only one of the two volumes is lost / Restore the file", answer="y")
     assert restored_keys() == {"before", "after"}
 
     lose(release, "data", *PODS)

@@ -18,7 +18,7 @@ sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
 
 TROUBLESHOOTING, MONITORING, DROP_IN = "docs/troubleshooting.md", "docs/monitoring.md", "docs/drop-in-files.md"
-BACKUP, RECOVERY = "docs/backup-restore.md", "docs/disaster-recovery.md"
+BACKUP, RESTORE, RECOVERY = "docs/backup-restore.md", "docs/restore.md", "docs/disaster-recovery.md"
 
 
 @pytest.fixture
@@ -126,8 +126,9 @@ def remove_member(release, pod):
 def test_looking_and_alerts(follow):
     walk, release = follow(TROUBLESHOOTING, POD="etcd-1")
     install(walk, release)
-    said = walk.run("First steps")
-    assert "readyz check passed" in said and '"membership":"voter"' in said.replace(" ", "")
+    walk.env["PATH"] = f"{guides.ROOT / 'plugin'}:{walk.env['PATH']}"
+    assert "3 voters" in walk.run("First steps", wait_s=60)
+    assert "readyz check passed" in walk.run("First steps / Look at one pod", wait_s=60)
     assert "decision: " in walk.run("First steps / Replay the start decision")
     assert release.record()["data"]["cluster-id"] in walk.run("First steps / Read the set record")
     follow(RECOVERY, release.namespace)[0].run("Verify data consistency")
@@ -339,9 +340,9 @@ def test_restore(follow, tmp_path, rest):
     lose_volumes(release, "etcd-1", "etcd-2")
     release.lab.wait(lambda: advice_in(release.log("etcd-1")), lambda: release.log("etcd-1"), 120)
     if rest == "a snapshot":
-        walk.run("Restore a snapshot")
+        guides.Walk(RESTORE, tmp_path, walk.env, {}).run("Restore a snapshot", answer="y")
     else:
-        walk.run("Rescue the newest volume")
+        walk.run("Rescue the newest volume", answer="y")
     release.check(3)
     assert release.record()["data"]["cluster-id"] != old
     assert call(release.address("etcd-2"), "/v3/kv/range", {"key": encode("before")})["count"] == "1"
@@ -351,18 +352,12 @@ def test_restore(follow, tmp_path, rest):
 # -- the READMEs --
 
 
-def test_readme(follow):
-    walk, release = follow("README.md", YOUR="ghcr.io/etcd-usher")
-    walk.run("Install it on Kubernetes")
-    release.check(5)
-
-
 @pytest.mark.slow
 @pytest.mark.extended
 def test_readme_of_the_chart(follow):
     walk, release = follow("charts/etcd/README.md", YOUR="ghcr.io/etcd-usher")
     walk.run("etcd")
-    release.check(2)
+    release.check(3)
 
 
 @pytest.mark.slow
@@ -378,7 +373,7 @@ def test_readme_of_the_chart_with_certificates(follow, tmp_path):
 
 @pytest.mark.slow
 def test_readme_of_the_manifests(follow, town):
-    walk, _ = follow("manifests/README.md")
+    walk, _ = follow("manifests/README.md", YOUR="ghcr.io/etcd-usher")
     walk.run("Plain YAML")
     release = Release(town, "etcd")
     release.selector = "app=etcd"

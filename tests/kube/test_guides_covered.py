@@ -1,6 +1,7 @@
 """Offline, at once: each block of commands in the guides is run by a test, or stands in guides.NOT_RUN; and each word to fill in is explained."""
 import ast
 import re
+import subprocess
 from pathlib import Path
 
 import guides
@@ -99,3 +100,90 @@ def test_a_guide_is_read_as_it_stands(tmp_path, monkeypatch):
 
 def test_the_last_lines_name_what_is_never_run():
     assert len([line for line in guides.summary() if line.startswith("never run")]) == len(guides.NOT_RUN)
+
+
+# -- a command is safe to copy --
+
+PAGES = sorted(str(path.relative_to(guides.ROOT)) for pattern in ("*.md", "docs/**/*.md", "charts/**/*.md", "manifests/**/*.md", "plugin/**/*.md")
+               for path in guides.ROOT.glob(pattern))
+UNOWNED = "ghcr.io/etcd-usher/"
+OUR_CHART = r"\bhelm\b.* (?:%s) .*(?<!\w)(?<!\w/)charts/etcd(?![\w/-])"  # a published chart names its own image
+
+
+def commands_in(text):
+    """The lines of all code blocks, and all inline code. A line that ends with a backslash goes on in the next."""
+    parts = re.split(r"(?m)^ *```.*$", text.replace("\\\n", " "))
+    return [line for block in parts[1::2] for line in block.splitlines()] + [code for prose in parts[::2] for code in re.findall(r"`([^`\n]+)`", prose)]
+
+
+def with_values(command, text):
+    """The command, followed by the values files that it names and that the page shows."""
+    files = dict(re.findall(r"```yaml\n# (\S+)\n(.*?)```", text, re.S))
+    return "\n".join([command, *(files.get(name, "") for name in re.findall(r" -f (\S+)", command))])
+
+
+def unconfirmed(text):
+    return [command for command in commands_in(text) if re.search(r"\busher .* (--yes|-y)\b|USHER_YES=", command)]
+
+
+def resetting(text):
+    """Only for our chart: the others have no value that keeps the live count, so their pages warn instead."""
+    return [command for command in commands_in(text)
+            if re.search(OUR_CHART % "upgrade", command) and not re.search(r"scaledBy(=|: )kubectl", with_values(command, text))]
+
+
+def names_an_image(command, text):
+    """The file of `kubectl usher values` has the source's image, or asks for one."""
+    generated = re.findall(r"kubectl usher values .*>(\S+\.yaml)", text)
+    return bool(re.search(r"--reuse-values|usher\.image\.repository=|repository: \S*etcd-usher", with_values(command, text))
+                or any(f" -f {name}" in command for name in generated)
+                or (" -f VALUES" in command and re.search(r"(?m)^\| `VALUES` \|.*\bimage\b", text)))
+
+
+def pulling_the_unowned_name(text):
+    commands = commands_in(text)
+    replaced = next((index for index, command in enumerate(commands) if f"s|{UNOWNED}|" in command), len(commands))
+    return ([command for command in commands if re.search(OUR_CHART % "install|upgrade", command) and not names_an_image(command, text)]
+            + [command for command in commands if re.search(rf"(image|repository)[=: ] *{UNOWNED}", with_values(command, text))]
+            + [command for command in commands[:replaced] if re.search(r"kubectl .*apply -[kf] \S*manifests/", command)])
+
+
+@pytest.mark.parametrize("find", [unconfirmed, resetting, pulling_the_unowned_name])
+def test_each_command_is_safe_to_copy(find):
+    assert {"README.md", "charts/etcd/README.md", *guides.ALL} <= set(PAGES)
+    found = {name: find((guides.ROOT / name).read_text(encoding="utf-8")) for name in PAGES}
+    assert not {name: commands for name, commands in found.items() if commands}
+
+
+@pytest.mark.parametrize("find, unsafe, safe", [
+    (unconfirmed, "kubectl usher rescue \\\n  --yes", "kubectl usher rescue"),
+    (unconfirmed, "kubectl usher replace $pod -y || break", "age-keygen -y backup.key"),
+    (unconfirmed, "kubectl exec etcd-0 -- etcd-usher restore x --yes", "kubectl exec -it etcd-0 -- etcd-usher restore x"),
+    (resetting, "helm upgrade etcd charts/etcd --set replicaCount=3", "helm upgrade etcd charts/etcd --set scaledBy=kubectl"),
+    (resetting, "helm -n a upgrade etcd charts/etcd -f other.yaml", "helm -n a upgrade etcd charts/etcd -f ours.yaml"),
+    (pulling_the_unowned_name, "helm install etcd charts/etcd -f other.yaml", "helm install etcd charts/etcd -f ours.yaml"),
+    (pulling_the_unowned_name, "helm upgrade etcd charts/etcd --set a=b", "helm upgrade etcd charts/etcd --reuse-values"),
+    (pulling_the_unowned_name, f"kubectl usher inject --image {UNOWNED}etcd-usher", "kubectl usher inject --image YOUR/etcd-usher"),
+    (pulling_the_unowned_name, "kubectl apply -k manifests/single", f"perl -pi -e 's|{UNOWNED}|YOUR/|' x\nkubectl apply -k manifests/single"),
+])
+def test_an_unsafe_command_is_found(find, unsafe, safe):
+    values = "```yaml\n# ours.yaml\nscaledBy: kubectl\nusher: {image: {repository: YOUR/etcd-usher}}\n```\n"
+    assert find(f"{values}```sh\n{unsafe}\n```\n") and find(f"{values}Run `{unsafe}`.\n")
+    assert not find(f"{values}```sh\n{safe}\n```\n")
+
+
+@pytest.mark.parametrize("answer, status, printed", [("y", 0, "first\nsecond\n"), ("n", 1, "")])
+def test_the_answer_reaches_each_confirmation_of_the_plugin(tmp_path, answer, status, printed):
+    script = f"""yes='' error_file=''
+        source {guides.ROOT}/plugin/src/output.sh
+        source {guides.ROOT}/plugin/src/progress.sh
+        progress checking
+        ! read -r -t 0 || echo 'typed ahead'
+        for step in first second; do confirm "Take the $step step?"; echo $step; done"""
+    done = guides.Walk("docs/restore.md", tmp_path, {}, {}, limit=60).shell(script, answer)
+    assert (done.returncode, done.stdout) == (status, printed) and "Take the first step? [y/N]" in done.stderr
+
+
+def test_a_question_that_is_not_recognized_ends_at_the_time_limit():
+    with pytest.raises(subprocess.TimeoutExpired):
+        guides.run_answering(["bash", "-c", "read -r -p 'Sure? '"], "y", 0.5)
