@@ -20,8 +20,8 @@ flags_of() { # COMMAND...
     local name
     {
         for name in "$@"; do
-            "${name}_help"
-            ! declare -F "${name}_unlisted_flags" >/dev/null || "${name}_unlisted_flags"
+            "${name//-/_}_help"
+            ! declare -F "${name//-/_}_unlisted_flags" >/dev/null || "${name//-/_}_unlisted_flags"
         done
         kubectl_flags_help
         say '  -y, --yes   (every command accepts it, for scripts)'
@@ -82,13 +82,13 @@ find_command() {
     command_at=0
 }
 
-is_command() { case $1 in *[!a-z]*) return 1 ;; esac; declare -F "${1}_command" >/dev/null && declare -F "${1}_help" >/dev/null; }
+is_command() { case $1 in *[!a-z-]*) return 1 ;; esac; declare -F "${1//-/_}_command" >/dev/null && declare -F "${1//-/_}_help" >/dev/null; }
 
 resolve_alias() { if [ "$1" = move ]; then say migrate; else say "$1"; fi; } # WORD
 
 choose_command() { # WORD
     local meant=$1
-    case $1 in backup) meant=snapshot ;; compact | defragment | shrink) meant=defrag ;; permit) meant=approve ;; undo) meant=undelete ;; history) meant=changes ;; esac
+    case $1 in backup) meant=snapshot ;; compact | defragment | shrink) meant=defrag ;; permit) meant=approve ;; undo) meant=undelete ;; history) meant=changes ;; retire) meant=remove-member ;; esac
     is_command "$(resolve_alias "$1")" || usage_error "unknown command \"$1\".$({ commands; say move; } | suggest "$meant")"
     command=$(resolve_alias "$1")
 }
@@ -98,8 +98,8 @@ store_flag() { # FLAG VALUE
         --yes) yes=yes ;;
         --dry-run) dry=yes ;;
         --output) output=$2 ;;
-        --context) context=$2; "${command}_flag" "$@" ;;
-        *) if is_kubectl_flag "$1"; then kubectl_flags+=("$1${2:+=$2}"); else "${command}_flag" "$@"; fi ;;
+        --context) context=$2; "${command//-/_}_flag" "$@" ;;
+        *) if is_kubectl_flag "$1"; then kubectl_flags+=("$1${2:+=$2}"); else "${command//-/_}_flag" "$@"; fi ;;
     esac
 }
 
@@ -141,7 +141,7 @@ parse_flags() {
 
 reject_operand() { # WORD
     local hint=''
-    ! declare -F "${command}_operand_hint" >/dev/null || hint=$("${command}_operand_hint" "$1")
+    ! declare -F "${command//-/_}_operand_hint" >/dev/null || hint=$("${command//-/_}_operand_hint" "$1")
     usage_error "unexpected argument \"$1\". ${hint:-To give a flag several values, separate them with commas.}"
 }
 
@@ -162,10 +162,10 @@ parse_arguments() {
     choose_command "${!command_at}"
     set -- "${@:1:command_at-1}" "${@:command_at+1}"
     [ "${1:-}" != help ] || wants_help=yes
-    [ -z "$wants_help" ] || { "${command}_help"; exit 0; }
+    [ -z "$wants_help" ] || { "${command//-/_}_help"; exit 0; }
     parse_flags "$@"
     # Only a command that defines NAME_operands, for completion, takes any.
-    [ ${#operands[@]} -eq 0 ] || declare -F "${command}_operands" >/dev/null || reject_operand "${operands[0]}"
+    [ ${#operands[@]} -eq 0 ] || declare -F "${command//-/_}_operands" >/dev/null || reject_operand "${operands[0]}"
 }
 
 # The command line that the user typed, for a message that says how to resume.

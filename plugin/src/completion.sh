@@ -9,7 +9,7 @@ complete_words() { # WORD... UNFINISHED-WORD
         command=$(resolve_alias "${!command_at}")
         is_command "$command" || { say :4; return; }
         set -- "${@:1:command_at-1}" "${@:command_at+1}"
-        table=$({ "${command}_help"; kubectl_flags_help; } | flag_table)
+        table=$({ "${command//-/_}_help"; kubectl_flags_help; } | flag_table)
     else
         table=$({ target_help; kubectl_flags_help; } | flag_table)
     fi
@@ -17,7 +17,7 @@ complete_words() { # WORD... UNFINISHED-WORD
     case $kind/$current in
         /--*=*) ! look_up_flag "$current" "$table" || kind=$flag_kind current=$flag_value ;;
         /-*) kind=FLAG ;;
-        /*) if [ -z "$command" ]; then kind=COMMAND; elif declare -F "${command}_operands" >/dev/null; then kind=$("${command}_operands" ${operands[@]+"${operands[@]}"}); fi ;;
+        /*) if [ -z "$command" ]; then kind=COMMAND; elif declare -F "${command//-/_}_operands" >/dev/null; then kind=$("${command//-/_}_operands" ${operands[@]+"${operands[@]}"}); fi ;;
     esac
     case $kind/$current in *,.../*,*) prefix=${current%,*}, ;; esac
     candidates "${kind%,...}" "$table" 2>/dev/null | plain | prefix=$prefix current=$current awk 'NF && index(ENVIRON["prefix"] $0, ENVIRON["current"]) == 1 || NF && ENVIRON["current"] == "" { print ENVIRON["prefix"] $0 }'
@@ -53,7 +53,7 @@ names_in_api() { # KIND
 candidates() { # KIND TABLE
     case $1 in
         COMMAND)
-            usage | awk '/^  [a-z]+  / { name = $1; sub(/^ *[a-z]+ */, ""); print name "\t" $0 }'
+            usage | awk '/^  [a-z][a-z-]*  / { name = $1; sub(/^ *[a-z-]+ */, ""); print name "\t" $0 }'
             case $current in mo*) printf 'move\talias of migrate\n' ;; esac
             ;;
         FLAG) awk '{ name = $1; sub(/^[^ ]+ [^ ]+ [^ ]+ /, ""); print name "\t" $0 } END { print "--help\tprint the help" }' <<<"$2" ;;

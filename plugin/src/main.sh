@@ -1,4 +1,4 @@
-# The entry point. A command NAME consists of three functions:
+# The entry point. A command NAME consists of three functions, in whose names "_" stands for "-":
 #   NAME_help       prints its --help. The "flags:" section is also the table for the parser and for completion (see arguments.sh)
 #   NAME_flag       receives FLAG VALUE for each flag of its own, in the long spelling
 #   NAME_command    runs it, with the words that are not flags as its arguments
@@ -14,22 +14,26 @@ Operates etcd clusters that run with etcd-usher, and migrates them between State
 Kubernetes clusters.
 
 commands:
-  status     show all members and their health, also across Kubernetes clusters
-  verify     check that all members hold the same data
-  snapshot   save, list and verify snapshots
-  defrag     defragment the members one at a time
-  replace    replace a pod's member with a new one, on the same volume or a new one
-  approve    show why a pod waits for a permit (a one-time approval), and grant it
-  changes    list the puts and deletes of each revision, to find a mistake
-  undelete   bring back deleted keys, while the cluster runs
-  restore    restore the cluster from a snapshot
-  rescue     recover from permanent quorum loss, using the newest remaining volume
-  inject     add etcd-usher to the manifests of any etcd chart
-  values     print Helm values for the target of a migration
-  migrate    migrate etcd to another StatefulSet while clients keep writing (alias: move)
-  names      publish DNS names for a migration; `migrate` does this automatically
-  hosts      print hostAliases and CoreDNS entries for a migration
-  version    print the version of the plugin, and of etcd-usher in each pod
+  status         show all members and their health, also across Kubernetes clusters
+  explain        explain a reason or an alert, and what to do about it
+  report         write one archive with status, events and logs, for a bug report
+  verify         check that all members hold the same data
+  snapshot       save, list and verify snapshots
+  defrag         defragment the members one at a time
+  replace        replace a pod's member with a new one, on the same volume or a new one
+  remove-member  remove members that are dead or have no agent
+  archives       list or delete the old data that the agent has moved aside on the volumes
+  approve        show why a pod waits for a permit (a one-time approval), and grant it
+  changes        list the puts and deletes of each revision, to find a mistake
+  undelete       bring back deleted keys, while the cluster runs
+  restore        replace the cluster with a snapshot
+  rescue         replace the cluster with its newest remaining volume, after permanent quorum loss
+  inject         add etcd-usher to the manifests of any etcd chart
+  values         print Helm values for the target of a migration
+  migrate        migrate etcd to another StatefulSet while clients keep writing (alias: move)
+  names          publish DNS names for a migration; `migrate` does this automatically
+  hosts          print hostAliases and CoreDNS entries for a migration
+  version        print the version of the plugin, and of etcd-usher in each pod
 
 examples:
   kubectl usher status -n prod
@@ -38,6 +42,9 @@ examples:
 
 `kubectl usher COMMAND --help` lists the flags of a command, with examples.
 kubectl's global flags, such as -n, --context and --kubeconfig, are accepted anywhere after `usher`.
+
+--from names a snapshot in restore, changes and undelete. In values, migrate, names and hosts, it
+names the kubectl context of the source.
 
 exit codes:
   0    success
@@ -49,7 +56,7 @@ exit codes:
 TEXT
 }
 
-commands() { usage | sed -n 's/^  \([a-z][a-z]*\)  .*/\1/p'; }
+commands() { usage | sed -n 's/^  \([a-z][a-z-]*\)  .*/\1/p'; }
 
 # Sets `self` to this file, and `invoked_as` to the first of the plugin's names among the symbolic links that lead to it.
 resolve_self() {
@@ -75,5 +82,5 @@ main() {
     trap run_exit_handlers EXIT
     trap_interrupts
     begin_json_output
-    "${command}_command" ${operands[@]+"${operands[@]}"}
+    "${command//-/_}_command" ${operands[@]+"${operands[@]}"}
 }

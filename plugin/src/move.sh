@@ -180,19 +180,31 @@ set_move_state() { # STEP TEXT QUORUM
     fi
 }
 
+# The last step of a dry run has not happened, so it must not read as a result.
+step_heading() { # STEP TEXT
+    if [ -n "$dry" ] && [ "$1" = 'done' ]; then say "expected result: ${2#the migration is complete: }"; else say "$2"; fi
+}
+
+end_migration() {
+    move_status=planned
+    [ -z "$dry" ] || { say "This was a dry run: nothing was changed."; return; }
+    finish
+    move_status=complete
+}
+
 # Carries out the steps in `answer`: one, or in a dry run all. Exits at the end of the migration.
 follow_answer() {
     local step number member reason quorum text
     while read -r step number member reason quorum text <&3; do
         if [ "$reason$text" != "$last_step" ]; then
-            say "$(date +%H:%M:%S)  $text"
+            say "$(date +%H:%M:%S)  $(step_heading "$step" "$text")"
             record_step "$step" "$number" "$member" "$reason" "$quorum" "$text"
         fi
         last_step=$reason$text
         set_move_state "$step" "$text" "$quorum"
         [ "$step" = wait ] || progress "$text"
         case $step in
-            done) move_status=planned; [ -n "$dry" ] || { finish; move_status=complete; }; exit 0 ;;
+            done) end_migration; exit 0 ;;
             refuse) last_error=$text; exit 3 ;;
             wait) [ -n "$dry" ] || linger "$reason" "$quorum" "$text" ;;
             *) if take_step "$step" "$number" "$member" "$quorum"; then refusals=0; else not_taken $?; fi ;;

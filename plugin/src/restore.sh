@@ -141,10 +141,22 @@ handle_answer() {
 
 confirm_restore() { confirm "Restore $to_set in $(namespace_text) now?"; }
 
+# Prints each JSON line of the agent's log as its message, with the evidence and the next step on lines of their own.
+readable_log() {
+    local line
+    while IFS= read -r line; do
+        query_json object '
+            if (!("message" in json)) exit 1
+            print json["message"]
+            if ("seen" in json) print "  Seen: " json["seen"]
+            if ("next" in json) print "  Next: " json["next"]' <<<"$line" || say "$line"
+    done
+}
+
 show_log_of() { # POD
     [ -n "$1" ] || return 0
     say "  still waiting. The last log lines of $1:"
-    { within_seconds 5 kubectl_target logs "$1" -c usher --tail=1; within_seconds 5 kubectl_target logs "$1" -c etcd --tail=1; } 2>&1 | plain | cut -c -1000 | sed 's/^/    /'
+    { within_seconds 5 kubectl_target logs "$1" -c usher --tail=1; within_seconds 5 kubectl_target logs "$1" -c etcd --tail=1; } 2>&1 | plain | readable_log | cut -c -1000 | sed 's/^/    /'
 }
 
 # If the agent's last line is about the clients, it tells the user what is left to do, so nothing follows it.

@@ -36,7 +36,7 @@ examples:
   kubectl usher restore --from s3://backups/etcd --to-revision 4710 --decryption-key backup.key
 
 flags:
-  --from SNAPSHOT              the snapshot to restore
+  --from SNAPSHOT              the snapshot to restore; --context selects the Kubernetes cluster
 $(moment_help)
 $(decryption_key_help)
 $(restore_common_help)
@@ -49,6 +49,9 @@ usage: kubectl usher rescue [-n NAMESPACE] [FLAGS]
 
 Recovers from permanent quorum loss: replaces the cluster with a new one that is restored from the
 newest remaining volume. Writes that had not reached that volume are lost.
+
+The agent's command \`etcd-usher rescue\` only names that volume. This command also stops all members
+and restores from it. To only see which volume is the newest, add --dry-run.
 
 examples:
   kubectl usher rescue -n prod --dry-run

@@ -4,7 +4,7 @@ from_named='' to_named=''
 site_flags_help() {
     cat <<'TEXT'
 source and target flags:
-  --from CONTEXT               the kubectl context of the source
+  --from CONTEXT               the kubectl context of the source (not a snapshot)
   --to CONTEXT                 the kubectl context of the target
   --context CONTEXT            one context for both, instead of --from and --to
   -n, --namespace NAMESPACE    the namespace of both (default: that of each context)

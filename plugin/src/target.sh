@@ -1,5 +1,6 @@
 # Selects the StatefulSet that a command works on, and the pod whose agent is queried.
 target_named=''
+outage_advice='' # what to do if no pod runs the agent, for the commands that are used during an outage
 
 target_help() { # [DEFAULT of --set]
     cat <<'TEXT'
@@ -44,12 +45,12 @@ find_target() {
     found=$(usher_pods) || fail "cannot list the pods in $(namespace_text). Nothing was changed."
     sets=$(cut -d' ' -f1 <<<"$found" | sort -u | paste -sd, -)
     case $target_named/$sets in
-        /) fail "no pod in $(namespace_text) runs etcd-usher. Select another namespace with -n." 3 ;;
+        /) fail "no pod in $(namespace_text) runs etcd-usher. Select another namespace with -n.${outage_advice:+ $outage_advice}" 3 ;;
         /*,*) fail "several StatefulSets in $(namespace_text) run etcd-usher: select one with --set (${sets//,/, })." 2 ;;
         /*) to_set=$sets ;;
     esac
     target_pods=$(awk -v set="$to_set" '$1 == set { print $2 }' <<<"$found")
-    [ -n "$target_pods" ] || fail "no pod of the StatefulSet \"$to_set\" in $(namespace_text) runs etcd-usher.${sets:+ StatefulSets that do: ${sets//,/, }.}" 3
+    [ -n "$target_pods" ] || fail "no pod of the StatefulSet \"$to_set\" in $(namespace_text) runs etcd-usher.${sets:+ StatefulSets that do: ${sets//,/, }.}${outage_advice:+ $outage_advice}" 3
 }
 
 # For a command whose only operand is a pod. Sets `subject` to its name, and finds its StatefulSet.
@@ -67,7 +68,7 @@ enter_any() { # POD...
     enter "$@" && return
     # The attempts above hid their errors. This one shows kubectl's error, such as a missing permission for pods/exec.
     within_seconds 5 kubectl_target exec "$1" -c usher -- etcd-usher version >/dev/null
-    fail "cannot run etcd-usher in any pod of $to_set. Check the pods: $(printed_kubectl target get pods -o wide)"
+    fail "cannot run etcd-usher in any pod of $to_set.${outage_advice:+ $outage_advice} Check the pods: $(printed_kubectl target get pods -o wide)"
 }
 
 # shellcheck disable=SC2086 # one word for each pod

@@ -2,6 +2,7 @@
 import json
 import ssl
 import subprocess
+import tarfile
 
 import guides
 import pytest
@@ -54,6 +55,17 @@ def member_ids(shell):
     return {member["name"]: member["id"] for member in members}
 
 
+def check_incident_commands(shell, walk):
+    """etcd-1 has been replaced, so its volume has an archive."""
+    assert "usher-archive-" in walk.run("During an incident")
+    with tarfile.open(shell.folder / "report.tar.gz") as archive:
+        files = {entry.name.split("/", 1)[1]: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
+    assert "etcd-1" in files["members.txt"] and "data.cluster-id: " in files["set-record.txt"] and "Pod/etcd-1" in files["events.txt"]
+    assert "spec.replicas: 3" in files["statefulset.txt"] and '"msg":' in files["pods/etcd-1/etcd.log"]
+    assert not [name for name, text in files.items() if PASSWORD in text]
+    assert "the removal was refused" in shell.run("kubectl usher remove-member etcd-0 -y", status=3)
+
+
 def test_the_everyday_commands(secure, tmp_path):
     shell, walk = user_of(secure, tmp_path)
     assert "(y/N)" in shell.run("kubectl delete pod etcd-0", status=None), "the kuberc is in effect"
@@ -73,9 +85,10 @@ def test_the_everyday_commands(secure, tmp_path):
     assert "Forbidden" in shell.run("kubectl usher verify --as nobody", status=1)
     assert member_ids(shell) == before
 
-    walk.run("Replace a member")
+    walk.run("Replace a member", answer="y")
     assert list(volume_of(secure, "etcd-1").glob("**/usher-archive-*"))
-    walk.run("On a new volume")
+    check_incident_commands(shell, walk)
+    walk.run("On a new volume", answer="y")
     after = member_ids(shell)
     assert {name for name in before if before[name] != after[name]} == {"etcd-1", "etcd-2"}
     assert {name for name, claim in claims(secure).items() if claim["metadata"]["uid"] != volumes[name]["metadata"]["uid"]} == {"data-etcd-2"}
@@ -83,7 +96,7 @@ def test_the_everyday_commands(secure, tmp_path):
     secure.kubectl("patch", "statefulset", "etcd", "--type=merge", "-p", '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')
     secure.kubectl("set", "env", "statefulset", "etcd", "-c", "usher", "USHER_STALE_DATA=refuse")
     assert "kubectl usher approve etcd-1" in shell.run("kubectl usher replace etcd-1 -y", status=3)
-    walk.run("Approve a permit")
+    walk.run("Approve a permit", answer="y")
     shell.run("kubectl usher replace etcd-1 --wait && kubectl usher verify")
     log_in(secure)
     assert "kept" in read_keys(secure.addresses()[0]) and not secure.record()["data"].get("permit")

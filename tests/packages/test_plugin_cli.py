@@ -85,6 +85,10 @@ def test_flags_of_kubectl_stand_anywhere(user, line):
     ("snapshot list backups", '"backups" is not a backup location'),
     ("defrag --keep all", "takes a number"), ("rescue --from x.db", "restore --from"), ("migarte", 'Did you mean "migrate"?'), ("backup", '"snapshot"?'),
     ("move --from west --to east --token secret", "would apply to all contexts"), ("status --contexts west,east --user me", "would apply to all contexts"),
+    ("explain", "takes one name"), ("explain /etc/passwd", "not the name of a reason"), ("remove_member a", 'Did you mean "remove-member"?'),
+    ("remove-member", "needs the name"), ("remove-member -- --other-side", "not the name or the ID"), ("archives --delete-replaced", "needs the name of a pod"),
+    ("archives etcd-0 --delete=", "needs a value"), ("archives etcd-0 --delete a --delete-replaced", "only one"), ("report --tail 0", "number of lines"),
+    ("report none/x.tar.gz", "cannot write to the directory"), ("report calls", "add --yes"), ("report --set ../x", "not the name of a StatefulSet"),
     ("status --contexts west,,east", "an empty name"), ("move --from west --to east --members 0", "--members takes a number"),
     ("names --from west --to east --keep --remove", "only one of"), ("names --from west --to east --keep --while me", "--while takes a process ID")])
 def test_wrong_input_is_named_and_reaches_no_cluster(user, line, message):
@@ -93,8 +97,9 @@ def test_wrong_input_is_named_and_reaches_no_cluster(user, line, message):
 
 
 def test_every_command_has_help_completion_and_a_man_page(user):
-    commands = re.findall(r"^  ([a-z]+)  ", user.run("--help")[1], re.M)
-    assert set(commands) == set(re.findall(r"^([a-z]+)_flag\(\)", user.plugin.read_text(), re.M)) - {"site", "target", "store"}
+    commands = re.findall(r"^  ([a-z][a-z-]+)  ", user.run("--help")[1], re.M)
+    assert {name.replace("-", "_") for name in commands} == set(re.findall(r"^(\w+)_help\(\)", user.plugin.read_text(), re.M)) & set(
+        re.findall(r"^(\w+)_flag\(\)", user.plugin.read_text(), re.M)) - {"target"}
     assert user.completes("''") == [*commands, ":4"]
     page = subprocess.run([ROOT / "packaging/help/page", user.plugin], capture_output=True, text=True, check=True).stdout
     for command in commands:
@@ -120,7 +125,7 @@ def test_move_is_an_alias_of_migrate(user):
 
 
 def test_completion_of_values(user):
-    assert user.completes("re") == ["replace", "restore", "rescue", ":4"]
+    assert user.completes("re") == ["report", "replace", "remove-member", "restore", "rescue", ":4"]
     assert user.completes("-n prod snapshot ''") == ["save", "list", "verify", ":4"]
     assert user.completes("snapshot save ''") == user.completes("restore --from ''") == [":0"]
     assert user.completes("move --from west --to e") == user.completes("move --to=e") == ["east", ":4"]
@@ -205,6 +210,13 @@ def test_migrate_calls_the_sides_source_and_target(user):
     for flag in ("", "--back"):
         code, out, _ = user.run(f"migrate --from-set db --to-set etcd --dry-run {flag}", ANSWER=answer)
         assert code == 0 and "from the source to the target" in out, out
+
+
+def test_a_dry_run_does_not_call_the_migration_complete(user):
+    answer = json.dumps(step("done", message="the migration is complete: all members run on the new side"))
+    code, out, _ = user.run("migrate --from-set db --to-set etcd --dry-run", ANSWER=answer)
+    assert code == 0 and "is complete" not in out
+    assert out.endswith("expected result: all members run on the target\nThis was a dry run: nothing was changed.\n")
 
 
 def test_json_output_of_the_other_migration_commands(user):

@@ -199,6 +199,8 @@ class Kubectl:
         output = value_of("-o", arguments)
         if not found:
             return SUCCESS
+        if output == "json":
+            return 0, json.dumps(found, indent=4).encode() + b"\n", b""
         if output.startswith("jsonpath="):
             return 0, jsonpath.render(output.removeprefix("jsonpath="), found).encode(), b""
         return 0, base64.b64decode(found["data"].get(SECRET_VALUE.fullmatch(output)[1], "")), b""
@@ -226,6 +228,10 @@ class Kubectl:
     def _logs(self, arguments):
         name, container = arguments[0], value_of("-c", arguments)
         if not self._check_container(name, container, prefix="error"):  # for logs, kubectl checks the name itself
+            return SUCCESS
+        if "--previous" in arguments:  # all runs of a container share one log file
+            raise server_error(failure(400, "BadRequest", f'previous terminated container "{container}" in pod "{name}" not found'))
+        if container == "usher-install":  # it is not simulated
             return SUCCESS
         log = self._pod(name).folder / {"usher-init": "init.log", "usher": "sidecar.log", "etcd": "etcd.log"}[container]
         if not log.exists():

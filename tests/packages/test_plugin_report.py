@@ -1,0 +1,98 @@
+"""What `kubectl usher report` keeps and withholds. kubectl is a script, and every secret in its answers contains the word PLANTED."""
+# flake8: noqa: F811
+import json
+import tarfile
+
+import pytest
+from kubectl_stub import with_three_pods
+from test_plugin_cli import User, shipped, user  # noqa: F401
+
+ETCD = {
+    "name": "etcd", "image": "etcd:v3.6.0@sha256:abc", "command": ["sh", "-c", "etcdctl --user root:PLANTED put PLANTED PLANTED"],
+    "args": ["--quota-backend-bytes=4096", "--initial-cluster-token=PLANTED", "--password", "PLANTED", "--name=a --password=PLANTED", "--PLANTED"],
+    "env": [{"name": "ETCD_ROOT_PASSWORD", "value": "PLANTED"}, {"name": "NAME", "value": "PLANTED"}, {"name": "USHER_S3_CREDENTIALS", "value": "PLANTED"},
+            {"name": "USHER_S3_ENDPOINT", "value": "https://me:PLANTED@s3.example/?signature=PLANTED"}, {"name": "USHER_LEAVE", "value": "never"},
+            {"name": "USHER_ENDPOINTS", "value": "me:PLANTED@peer.example:2379"}],
+    "livenessProbe": {"exec": {"command": ["PLANTED"]}, "httpGet": {"httpHeaders": [{"name": "Authorization", "value": "PLANTED"}]}},
+    "lifecycle": {"preStop": {"exec": {"command": ["PLANTED"]}}}}
+METADATA = {"name": "etcd", "labels": {"token": "PLANTED"}, "annotations": {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(ETCD)}}
+SPEC = {"containers": [ETCD], "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data-etcd-0"}},
+                                          {"name": "share", "csi": {"volumeAttributes": {"password": "PLANTED"}}}]}
+
+
+def event(reason, message, source="kubelet", name="etcd-0"):
+    return {"involvedObject": {"kind": "Pod", "name": name}, "reason": reason, "message": message, "type": "Warning", "source": {"component": source}}
+
+
+def zap(caller, msg, **fields):
+    return json.dumps({"level": "warn", "ts": "2026-01-01T00:00:00Z", "caller": caller, "msg": msg, **fields}, separators=(",", ":"))
+
+
+OBJECTS = {
+    "statefulset": {"metadata": METADATA, "spec": {"replicas": 3, "template": {"metadata": METADATA, "spec": SPEC}}},
+    "pod": {"metadata": METADATA, "spec": SPEC,
+            "status": {"containerStatuses": [{"name": "etcd", "lastState": {"terminated": {"reason": "OOMKilled", "message": "PLANTED"}}}]}},
+    "pvc": {"metadata": METADATA, "status": {"phase": "Lost"}},
+    "configmap": {"metadata": METADATA, "data": {"cluster-id": "c1d", "endpoints": '["https://me:PLANTED@etcd-0:2379"]', "note": "PLANTED"}},
+    "events": {"items": [event("Unhealthy", "Liveness probe failed: PLANTED"), event("FailedPreStopHook", "Exec lifecycle hook ([PLANTED]) failed"),
+                         event("FailedMount", 'MountVolume.SetUp failed for volume "share" : mount -o password=PLANTED'),
+                         event("Failed", 'Error: secret "root" not found'), event("FailedScheduling", "0/3 nodes are available: 3 Insufficient cpu."),
+                         event("LeaveHeld", "no quorum: wait", "etcd-usher"), event("Started", "PLANTED", name="etcd-web-0")]},
+}
+ETCD_LOG = [
+    zap("etcdserver/util.go:170", "apply request took too long", took="1.5s", request='put:<key:"PLANTED" value_size:7>', response="PLANTED"),
+    zap("traceutil/trace.go:171", "trace[7] range", detail="{range_begin:PLANTED; }", duration="2.5s", steps=["trace[7] PLANTED"]),
+    zap("v3rpc/interceptor.go:197", "request stats", **{"request content": 'key:"PLANTED","took":"PLANTED"', "local-member-id": "8e9e05c52164694d"}),
+    zap("etcdserver/util.go:123", "failed to apply request", error='bad request "PLANTED"', nested={"name": "PLANTED"}),
+    zap("etcdserver/util.go:123", "a very long request", request="PLANTED" * 2000),
+    zap("flags/flag.go:93", "unrecognized environment variable", **{"environment-variable": "ETCD_ROOT_PASSWORD=PLANTED"}),
+    zap("auth/simple_token.go:1", "deleted a simple token", token="PLANTED"), zap("app/main.go:1", "PLANTED"),
+    zap("rafthttp/probing_status.go:68", "prober detected unhealthy status", error='Get "http://a/PLANTED": dial tcp: connection refused'),
+    r'2026-01-01 00:00:00.000000 W | etcdserver: read-only range request "key:\"PLANTED\" " with result "PLANTED" took too long (3.5s) to execute',
+    "2026-01-01 00:00:00.000000 W | pkg/flags: unrecognized environment variable ETCD_ROOT_PASSWORD=PLANTED",
+    "2026-01-01 00:00:00.000000 W | auth: invalid auth token: PLANTED", "2026-01-01 00:00:00.000000 E | etcdserver: 100: Key not found (/PLANTED) [4]",
+    "raft2026/01/01 00:00:00 INFO: 8e9e05c52164694d became leader at term 2", "etcd-usher-exec: refused: a shell script. Seen: etcd PLANTED",
+    "+ etcdctl user add root:PLANTED", "panic: freepages: failed (key[0]=(hex)PLANTED)", "\tgo.etcd.io/bbolt@v1.4.0/db.go:1204 +0x8d"]
+USEFUL = {
+    "statefulset.txt": ["spec.replicas: 3", "--quota-backend-bytes=4096", "--initial-cluster-token=[withheld]", "ETCD_ROOT_PASSWORD", "value: never",
+                        "https://[withheld]@s3.example/?[withheld]", "etcd:v3.6.0@sha256:abc"],
+    "pods/etcd-0/pod.txt": ["OOMKilled"], "pods/etcd-0/claim-data-etcd-0.txt": ["Lost"], "set-record.txt": ["cluster-id: c1d", "@etcd-0:2379"],
+    "events.txt": ["Liveness probe failed", "FailedPreStopHook", 'secret "root" not found', "3 Insufficient cpu", "no quorum: wait"],
+    "pods/etcd-0/etcd.previous.log": ['"apply request took too long","took":"1.5s"', '"duration":"2.5s"', '"local-member-id":"8e9e05c52164694d"',
+                                      "a very long request", "connection refused", "took too long (3.5s)", "became leader at term 2",
+                                      "refused: a shell script", "panic: freepages", "db.go:1204", "[withheld] 3 lines"],
+    "pods/etcd-0/usher.log": ["cannot reach https://[withheld]@s3.example"], "members.txt": ["According to etcd-0", "8e9e05c52164694d"],
+    "problems.txt": ["pods/etcd-0/status.txt: cannot reach"],
+}
+
+
+def report(user, *cases):
+    """The exit code, and the files of the archive. The StatefulSet has one pod."""
+    (user.home / "kubectl").write_text(with_three_pods(*cases, "*' get pods '*) echo 'etcd/etcd-0/Running/False/ usher etcd ' ;;"))
+    code = user.run("report report.tar.gz --token PLANTED")[0]
+    with tarfile.open(user.home / "report.tar.gz") as archive:
+        return code, {entry.name.split("/", 1)[1]: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
+
+
+def test_secrets_keys_and_values_are_withheld_and_the_rest_is_kept(user):
+    for kind, content in OBJECTS.items():
+        (user.home / kind).write_text(json.dumps(content, indent=4))
+    (user.home / "log").write_text("\n".join(ETCD_LOG))
+    code, files = report(user, *(f"*' get {kind} '*'-o json '*) cat {kind} ;;" for kind in OBJECTS), "*' logs etcd-0 -c etcd '*) cat log ;;",
+                         "*' logs '*) echo 'cannot reach https://me:PLANTED@s3.example with AGE-SECRET-KEY-1PLANTED' ;;",
+                         """*' status --output=json '*) echo '{"cluster":{"members":[{"id":"8e9e05c52164694d","peer_url":"http://me:PLANTED@a"}]}}' ;;""",
+                         "*' status '*) echo 'cannot reach http://me:PLANTED@proxy' >&2; exit 1 ;;")
+    assert code == 0 and not [(name, line) for name, text in files.items() for line in text.splitlines() if "PLANTED" in line]
+    assert not [(name, part) for name, parts in USEFUL.items() for part in parts if part not in files[name]], files
+    assert not [call for call in user.calls if "secret" in call]
+
+
+def test_without_an_api_server_the_archive_has_the_errors(user):
+    code, files = report(user, "*' get '*) echo 'connection refused' >&2; exit 1 ;;")
+    assert code == 1 and "statefulset.txt: connection refused" in files["problems.txt"] and "cannot list the pods" in files["problems.txt"]
+
+
+@pytest.mark.slow
+def test_a_call_that_blocks_does_not_stop_the_rest(tmp_path, shipped):
+    code, files = report(User(tmp_path, shipped), "*' logs '*) exec sleep 100 ;;", """*' status '*) echo '{"ready":false}' ;;""")
+    assert code == 0 and files["problems.txt"].count("no response within 20 s") == 1 and "pods/etcd-0/status.json" in files
