@@ -370,7 +370,7 @@ static void explain_migration(struct message *out, const struct restore_facts *f
     } else {
         message_seen(out, "the set record names no member of the migration's target");
         message_next(out, "run the command at the target. If that is lost, create a new cluster from the snapshot "
-                          "under another name (docs/backup-restore.md)");
+                          "under another name (docs/restore.md)");
     }
 }
 

@@ -120,7 +120,7 @@ restore_old_pods() {
     { replicas=$(statefulset_field target '{.spec.replicas}') && begun=$(statefulset_field target '{.metadata.annotations.etcd-usher\.io/restoring}'); } ||
         fail "cannot read the StatefulSet $to_set; see kubectl's error above"
     record=$(record_name)
-    [ -n "$record" ] || fail "$to_set has no set record (the state ConfigMap), which this command needs. See docs/backup-restore.md" 3
+    [ -n "$record" ] || fail "$to_set has no set record (the state ConfigMap), which this command needs. See docs/restore.md" 3
     id=$(record_field cluster-id) || fail "cannot read the set record $record; see kubectl's error above"
     [ -z "$begun" ] || [ "${id:-$begun}" = "$begun" ] || [ -n "$dry" ] || { await_new_cluster "$begun" "$replicas"; return; }
     [ -n "$id$(record_field replaced)" ] || fail "$to_set has not bootstrapped a cluster yet. To bootstrap it from the snapshot, set restore.from (USHER_RESTORE_FROM)" 3

@@ -168,7 +168,7 @@ static void warn_of_removed_permit(void)
     message_seen(&warning, "the cluster is running");
     message_next(
         &warning,
-        "to restore a snapshot anyway, stop all members before you give the permit, or follow docs/backup-restore.md");
+        "to restore a snapshot anyway, stop all members before you give the permit, or follow docs/restore.md");
     log_message(LOG_LEVEL_WARN, NULL, &warning);
 }
 

@@ -58,7 +58,7 @@
     X(220, CLUSTER_REMEMBERED, "cluster-remembered", "J16",                                                            \
       "not bootstrapping: no etcd responds, but another agent reports an existing cluster",                            \
       "start etcd on the other members; this pod then joins automatically. If none can start, restore a snapshot "     \
-      "(docs/backup-restore.md)")                                                                                      \
+      "(docs/restore.md)")                                                                                             \
     X(221, RECORD_LACKS_CLUSTER, "record-lacks-cluster", "J16",                                                        \
       "the set record lists members but no cluster ID: it was probably edited by hand",                                \
       "start those members: they write the cluster ID back. Only if all are permanently lost, clear the whole set "    \

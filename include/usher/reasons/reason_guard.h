@@ -38,7 +38,7 @@
     X(109, FOREIGN_SLOT, "foreign-slot", "G4",                                                                         \
       "etcd is not started: this volume belonged to a different pod or machine",                                       \
       "attach the correct volume, or give this pod or machine its previous name. To use a copy of the data, restore "  \
-      "it as a separate cluster (docs/backup-restore.md)")                                                             \
+      "it as a separate cluster (docs/restore.md)")                                                                    \
     X(110, FORGOTTEN_CLUSTER, "forgotten-cluster", "G4",                                                               \
       "etcd is not started: its data belongs to a cluster that an administrator declared lost",                        \
       "give this pod an empty volume, and keep the current one until you are sure that its data is not needed. If "    \
@@ -60,7 +60,7 @@
     X(112, ENTRY_ELSEWHERE, "entry-elsewhere", "J3",                                                                   \
       "this volume's member is registered at a different peer URL, and may be running there",                          \
       "give this pod the peer URL shown in the member list. If this volume is a copy, restore it as a separate "       \
-      "cluster (docs/backup-restore.md)")                                                                              \
+      "cluster (docs/restore.md)")                                                                                     \
     X(113, MOVED_AWAY, "moved-away", "D4",                                                                             \
       "this volume is empty, and the cluster that ran here was migrated to another site",                              \
       "to rejoin that cluster, set --bootstrap=never. To bootstrap a new, empty cluster here instead, grant the "      \

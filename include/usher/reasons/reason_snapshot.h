@@ -76,7 +76,7 @@
       "continue without it (separate several with commas)")                                                            \
     X(973, RESCUE_NOTHING_LEFT, "rescue-nothing-left", "Orders", "no reachable agent reports a volume with data",      \
       "start the pods or machines that still have data, wait 10 s, and run the command again. Only if no volume is "   \
-      "left, restore the last snapshot (docs/backup-restore.md)")                                                      \
+      "left, restore the last snapshot (docs/restore.md)")                                                             \
     X(974, RESCUE_UNREAD, "rescue-unread", "Orders",                                                                   \
       "this member's agent responds, but does not report how recent its data is",                                      \
       "run `etcd-usher status` there to see the cause. If that agent is an older release, upgrade it. To give up its " \

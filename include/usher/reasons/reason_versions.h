@@ -38,7 +38,7 @@
     X(196, DATA_DAMAGED_WAIT, "data-damaged-wait", "H1",                                                               \
       "this member's data is corrupt, and it cannot be replaced because no quorum is reachable",                       \
       "start the other members; the data is left unchanged until then. If none is left, restore a snapshot "           \
-      "(docs/backup-restore.md)")                                                                                      \
+      "(docs/restore.md)")                                                                                             \
     X(197, ARCHIVE_DAMAGED, "archive-damaged", "H1",                                                                   \
       "archiving this member's corrupt data and rejoining: the other members have a quorum", NO_REMEDY)                \
     X(198, ETCD_NOT_UP, "etcd-not-up", "H1",                                                                           \

@@ -26,7 +26,7 @@
   {{ end }}
   {{ if eq (get .settings "ETCD_START_FROM_SNAPSHOT") "yes" }}
     {{ include "inject.refuse" (list . "startFromSnapshot needs the image's scripts. Without them, a new cluster would be empty."
-        "Set startFromSnapshot.enabled=false. To bootstrap from a snapshot, see docs/backup-restore.md") }}
+        "Set startFromSnapshot.enabled=false. To bootstrap from a snapshot, see docs/restore.md") }}
   {{ end }}
   {{ if eq (get .settings "ETCD_DISASTER_RECOVERY") "yes" }}
     {{ include "inject.refuseUnlessChecked" (list . "disaster-recovery" "disasterRecovery will still take snapshots, but will no longer restore one."

@@ -1,4 +1,4 @@
-"""The step `restore` (docs/backup-restore.md, docs/encryption.md)."""
+"""The step `restore` (docs/restore.md, docs/encryption.md)."""
 from restores import cluster_id, lose_volumes
 
 from .backups import LOCATION
