@@ -136,11 +136,19 @@ print_changes() {
         }' <"$scratch/items"
 }
 
+print_changes_hints() {
+    local advice=' To read one, add --from LOCATION.'
+    [ -z "$history_source" ] || advice=''
+    [ ! -s "$scratch/items" ] || grep -q '"time":"' "$scratch/items" || say "TIME is unknown: only a continuous backup has times.$advice"
+    [[ $(wc -l <"$scratch/items") -le 50 || " ${history_flags[*]-} " == *" --deletes"* ]] || say "To list only the deletes, add --deletes."
+}
+
 print_changes_summary() {
     local first last deleted_at deleted_until deleted
     first=$(json_field "$answer" first_revision) last=$(json_field "$answer" last_revision) deleted_at=$(json_field "$answer" largest_delete.revision)
     [[ $first$last$deleted_at =~ ^[0-9]+$ ]] || return 0
     if [ "$first" -le "$last" ]; then say "Read revisions $first to $last."; else say "There is no change after revision $last."; fi
+    print_changes_hints
     [[ $first -le 2 || -n $history_source$has_first_revision ]] || say "etcd has compacted the earlier revisions. To read a backup, add --from LOCATION."
     [[ $first -le 2 || -n $has_first_revision ]] || ! is_location "$history_source" || say "For earlier changes, add --from-time or --from-revision."
     deleted_until=$(json_field "$answer" largest_delete.last_revision)
