@@ -1,0 +1,114 @@
+"""Runs the pages that a new user reads first: the README, the production checklist and the on-call page."""
+import contextlib
+import json
+import re
+import shutil
+
+import foreign_charts
+import guides
+import pytest
+import yaml
+from release import ROOT, Release
+from test_disaster import KEY, s3_url  # noqa: F401
+from test_guides import prometheus_kind
+
+README, CHECKLIST, ON_CALL = "README.md", "docs/production.md", "docs/on-call.md"
+REGISTRY = "ghcr.io/etcd-usher"
+
+
+@pytest.fixture
+def env(town, namespace, tmp_path):
+    variables = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
+    return {**variables, "PATH": f"{ROOT / 'plugin'}:{variables['PATH']}"}
+
+
+def test_readme(town, namespace, env, tmp_path):
+    shutil.copytree(ROOT / "plugin", tmp_path / "plugin", symlinks=True)
+    walk, release = guides.Walk(README, tmp_path, env, {"YOUR": REGISTRY, "CHART": str(foreign_charts.OWN.path)}), Release(town, namespace, plain=True)
+    printed = walk.run("Install it on Kubernetes")
+    assert re.findall(r"^quorum +(\d) voters", printed, re.M) == ["3", "5", "3"]
+    release.check(3)
+
+    (tmp_path / "values.yaml").write_text(json.dumps(foreign_charts.OWN.values))
+    stateful_set, = (found for found in yaml.safe_load_all(walk.run("Keep your own chart")) if found and found["kind"] == "StatefulSet")
+    assert f"{REGISTRY}/etcd-usher:" in json.dumps(stateful_set["spec"]["template"]["spec"]["initContainers"])
+
+
+def leaves(values, path=()):
+    """Maps the path of each value to that value."""
+    if not isinstance(values, dict):
+        return {path: values}
+    return {name: leaf for key, value in values.items() for name, leaf in leaves(value, (*path, key)).items()}
+
+
+def test_the_checklist_has_the_production_values():
+    """The checklist is for a new cluster, so it spells out what `auto` means for one."""
+    checklist = leaves(yaml.safe_load(guides.Guide(CHECKLIST).files["production.yaml"]))
+    production = leaves(yaml.safe_load((ROOT / "charts/etcd/values-production.yaml").read_text(encoding="utf-8")))
+    production.update({("separateNodes",): "required", ("auth", "jwt", "enabled"): True})
+    if ("usher", "shrinkAt") in production:
+        production["usher", "defragAt"] = production.pop(("usher", "shrinkAt"))
+    assert {path: checklist.get(path) for path in production} == production
+
+
+def add_prometheus_kinds(lab):
+    for kind in ("PrometheusRule", "PodMonitor"):
+        lab.kubectl("apply", "-f", "-", input=json.dumps(prometheus_kind(kind)))
+        lab.wait(lambda kind=kind: f"{kind.lower()}s" in lab.kubectl("api-resources", "-o", "name"), f"the kind {kind}", 60)
+
+
+@pytest.mark.slow
+def test_production_checklist(town, namespace, env, s3_url, tmp_path):  # noqa: F811
+    add_prometheus_kinds(town)
+    (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
+    words = {"YOUR": REGISTRY, "LOCATION": "s3://backups/checklist", "ENDPOINT": s3_url, "CREDENTIALS": "s3.env"}
+    walk = guides.Walk(CHECKLIST, tmp_path, env, words)
+    walk.run("Create the backup key")
+    walk = guides.Walk(CHECKLIST, tmp_path, env, {**words, "PUBLIC_KEY": re.search(r"age1\w+", walk.said)[0]})
+    values = tmp_path / "production.yaml"
+    values.write_text(values.read_text().replace("separateNodes: required", "separateNodes: preferred"))  # the lab has one node
+    release = Release(town, namespace, plain=True)
+
+    walk.run("Install")
+    town.wait(lambda: release.events("AuthEnabled"), "authentication is enabled", 120, 1)
+    walk.run("Verify / The members")
+    assert "refuses clients without credentials" in release.log("etcd-test", "auth")
+
+    def etcdctl(*arguments):
+        return release.kubectl("exec", "etcd-0", "-c", "etcd", "--", "etcdctl", *arguments)
+    town.wait(lambda: "shop" in etcdctl("user", "list").split(), "the application's user exists", 120, 1)
+    assert "https://etcd-0" in etcdctl("member", "list") and "http://" not in etcdctl("member", "list")
+    revision = json.loads(etcdctl("put", "/shop/first", "kept", "-w", "json"))["header"]["revision"]
+    town.wait(lambda: f"restorable up to revision {revision}" in walk.shell("kubectl usher status").stdout, "the write is uploaded", 120, 2)
+    assert ".db.gz.age" in walk.run("Verify / The backup")
+
+    agent, = (found for found in release.pods()["etcd-0"]["spec"]["initContainers"] if found["name"] == "usher")
+    assert re.search(r"(?i)keep.for\W+(value\W+)?30d", json.dumps(agent))
+    assert "EtcdContinuousBackupBehind" in release.kubectl("get", "prometheusrule", "etcd", "-o", "json")
+    assert town.items("podmonitors", namespace)
+
+
+@contextlib.contextmanager
+def two_pods_down(release):
+    """Their successors stay Pending, as they do while their nodes are lost."""
+    node = release.pods()["etcd-1"]["spec"]["nodeName"]
+    release.lab.kubectl("cordon", node)
+    try:
+        release.end_pods("etcd-1", "etcd-2", "--force", "--grace-period=0")
+        yield
+    finally:
+        release.lab.kubectl("uncordon", node)
+
+
+@pytest.mark.slow
+def test_on_call(town, namespace, env, tmp_path):
+    walk, release = guides.Walk(ON_CALL, tmp_path, env, {}), Release(town, namespace).install(3)
+    members = release.ids()
+    with two_pods_down(release):
+        walk.run("Start with the status", wait_s=120)
+        assert "kubectl usher status" in walk.run("Look up an alert or a reason")
+        assert "Pending" in walk.run("The quorum is lost / Bring a pod back if you can")
+        walk.run("Hand over")
+    assert len(list(tmp_path.glob("*.tar.gz"))) == 1
+    release.check(3)
+    assert release.ids() == members
