@@ -502,7 +502,7 @@ metrics:
     # Extra labels
     labels: {}
     # URL of your copy of this repository. Each alert's `runbook_url` is this, followed by `/docs/monitoring.md#ALERT`. Empty:
-    # https://github.com/etcd-usher/etcd-usher/blob/main, which is a placeholder
+    # the documentation site in a released chart, and a placeholder in a checkout
     runbookBaseUrl: ""
     # Extra rules
     additionalRules: []
