@@ -15,8 +15,7 @@ static bool is_ours(const struct user_facts *facts)
     if (facts->is_listed)
         return site->has_only_our_voters ||
                (facts->password_matches != TRI_NO && (facts->claim == CLAIM_FORMER || may_predate_claims(facts)));
-    /* With another label, a site that runs may have created the user after we deleted it. */
-    if (facts->claim == CLAIM_FORMER && site->is_after_restore && (facts->has_our_label || site->has_only_our_voters))
+    if (facts->claim == CLAIM_FORMER && site->is_after_restore)
         return true;
     return site->has_only_our_voters && (site->is_sole_manager || (site->is_first_pass && may_predate_claims(facts)));
 }

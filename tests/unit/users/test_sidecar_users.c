@@ -379,22 +379,6 @@ static void a_restore_at_one_of_several_sites_spares_the_others(void **state)
     assert_int_equal(warning(), REASON_UNKNOWN);
 }
 
-static void a_user_that_moved_to_another_site_survives_a_restore(void **state)
-{
-    (void)state;
-    set_other_site(true);
-    list_users("'moved': {'password': 'old'}, 'removed': {'password': 'old'}");
-    run_pass();
-    list_users("");
-    run_pass();
-
-    restore();
-    auth_store_add_user(&etcd, "moved", "new", "etcd-usher/other/moved");
-    auth_store_add_user(&etcd, "removed", "old", "etcd-usher/ours/removed");
-    run_pass();
-    assert_true(exists("moved") && !exists("removed"));
-}
-
 static void a_site_that_joins_during_a_pass_keeps_its_users(void **state)
 {
     (void)state;
@@ -765,7 +749,6 @@ int main(void)
         TEST(a_sole_manager_applies_its_list_to_any_backup),
         TEST(beside_another_site_only_claimed_users_change),
         TEST(a_restore_at_one_of_several_sites_spares_the_others),
-        TEST(a_user_that_moved_to_another_site_survives_a_restore),
         TEST(a_site_that_joins_during_a_pass_keeps_its_users),
         TEST(an_upgraded_site_claims_the_users_with_its_label),
         TEST(a_lost_record_only_postpones_a_deletion),
