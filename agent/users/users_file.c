@@ -21,15 +21,27 @@ static bool is_prefix_list(const json_t *list)
     return json_is_array(list) || json_is_null(list);
 }
 
-/* An unknown field may be misspelt prefixes or a misplaced user. To ignore it would then remove that access. */
-static bool may_grant_access(const char *key, const json_t *value)
+static bool looks_like_access(const char *key, const json_t *value)
 {
-    return json_is_array(value) || json_object_get(value, "password") != NULL ||
-           strncasecmp(key, "read", strlen("read")) == 0 || strncasecmp(key, "write", strlen("write")) == 0;
+    return json_is_array(value) || (json_is_string(value) && json_string_value(value)[0] == '/') ||
+           strcmp(key, "password") == 0 || strncasecmp(key, "read", strlen("read")) == 0 ||
+           strncasecmp(key, "write", strlen("write")) == 0;
+}
+
+/* An unknown field may be misspelt prefixes or a misplaced user. To ignore it would then remove that access. So only a
+ * plain value is harmless, or an object of such values, like labels. */
+static bool may_grant_access(const char *key, json_t *value)
+{
+    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
+        const json_t *inner = json_object_iter_value(at);
+        if (json_is_object(inner) || looks_like_access(json_object_iter_key(at), inner))
+            return true;
+    }
+    return looks_like_access(key, value);
 }
 
 /* `etcd-usher secrets` repeats the user's name in the field `name`. */
-static bool check_field(const char *key, const json_t *value, const char **ignored, struct usher_error *err)
+static bool check_field(const char *key, json_t *value, const char **ignored, struct usher_error *err)
 {
     if (strcmp(key, "password") == 0 || strcmp(key, "name") == 0)
         return json_is_string(value) || usher_error_set(err, "`%s` is not a string", key);
