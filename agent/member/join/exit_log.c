@@ -41,10 +41,24 @@ static void read_plain(const char *text, char out[EXIT_LOG_BYTES])
     message_quote(&message, out, EXIT_LOG_BYTES);
 }
 
+/* A line in etcd's console format, or a truncated one, still has all its fields. The user's data must not reach our
+ * log and events, which `kubectl usher report` copies whole. */
+static void cut_user_data(char *text)
+{
+    static const char *const fields[] = {"\"key\":", "\"value\":", "\"request\":"};
+
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        char *field = strstr(text, fields[i]);
+        if (field != NULL)
+            *field = '\0';
+    }
+}
+
 void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES])
 {
     if (!read_json(line, out))
         read_plain(line, out);
+    cut_user_data(out);
     for (char *at = out; *at != '\0'; at++)
         if ((unsigned char)*at < ' ')
             *at = ' ';

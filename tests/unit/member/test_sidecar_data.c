@@ -150,6 +150,17 @@ static void a_warning_is_not_reported_as_the_cause_of_an_exit(void **state)
     assert_false(scratch_exists(scratch_path("%s/" ETCD_EXIT_FILE, fake.settings.plan_dir)));
 }
 
+static void a_key_in_the_last_line_of_etcd_is_not_quoted(void **state)
+{
+    (void)state;
+    health = DATA_INTACT;
+    write_plan_file(ETCD_END_FILE, "2027-01-01T00:00:00Z\tfatal\tno revision\t{\"size\": 1, \"key\": \"/private\"}");
+    write_plan_file(ETCD_EXIT_FILE, "code 1");
+    run_seconds(30);
+    assert_non_null(strstr(fake.last_event_text, "no revision"));
+    assert_null(strstr(fake.last_event_text, "/private"));
+}
+
 static void only_a_fatal_error_explains_an_exit_of_unknown_status(void **state)
 {
     static const struct {
@@ -181,6 +192,7 @@ int main(void)
         TEST(each_outage_is_checked_separately),
         TEST(intact_data_and_a_terminating_pod_cause_no_event),
         TEST(the_last_log_line_is_reported),
+        TEST(a_key_in_the_last_line_of_etcd_is_not_quoted),
         TEST(only_a_fatal_error_explains_an_exit_of_unknown_status),
         TEST(a_warning_is_not_reported_as_the_cause_of_an_exit),
     };
