@@ -54,7 +54,11 @@ print_archives() {
 }
 
 show_archives() {
-    say "$pod: $(json_field "$answer" message | sed "s/etcd-usher archives/kubectl usher archives $pod/")"
+    local message
+    message=$(json_field "$answer" message)
+    # The advised command deletes data, so it must name this context and namespace.
+    [[ $message != *'etcd-usher archives'* ]] || message=${message%%etcd-usher archives*}$(own_command archives "$pod")${message#*etcd-usher archives}
+    say "$pod: $message"
     print_archives
 }
 
