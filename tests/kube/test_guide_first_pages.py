@@ -83,7 +83,7 @@ def test_production_checklist(town, namespace, env, s3_url, tmp_path):  # noqa: 
     assert ".db.gz.age" in walk.run("Verify / The backup")
 
     agent, = (found for found in release.pods()["etcd-0"]["spec"]["initContainers"] if found["name"] == "usher")
-    assert re.search(r"(?i)keep.for\W+(value\W+)?30d", json.dumps(agent))
+    assert {"name": "USHER_SNAPSHOT_KEEP_FOR", "value": f"{30 * 24 * 3600}s"} in agent["env"]
     assert "EtcdContinuousBackupBehind" in release.kubectl("get", "prometheusrule", "etcd", "-o", "json")
     assert town.items("podmonitors", namespace)
 
