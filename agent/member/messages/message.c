@@ -448,17 +448,6 @@ static bool add_scale_for_recorded_slots(struct bounded_text *text, const struct
     return add_awaited_slots(text, facts, ": the cluster's data may be on the volumes of ", false);
 }
 
-/* Names the members that must start while the recorded cluster is unavailable. False if the record names none. */
-static bool add_members_to_start(struct bounded_text *text, const struct join_facts *facts)
-{
-    if (add_scale_for_recorded_slots(text, facts))
-        return true;
-    if (!add_awaited_slots(text, facts, "start these members first: ", false))
-        return false;
-    bounded_text_add_c(text, "; their volumes may hold the cluster's data, and this pod then joins them automatically");
-    return true;
-}
-
 /* The slot that claimed the bootstrap may have completed it. False unless its pod is known to be scaled down. */
 static bool add_claimant(struct bounded_text *text, const struct join_facts *facts)
 {
@@ -472,6 +461,30 @@ static bool add_claimant(struct bounded_text *text, const struct join_facts *fac
     else
         add_scale(text, facts, set->start, ordinal + 1 - set->start);
     bounded_text_printf(text, ": the cluster's data may be on the volume of %s", facts->record->claim.slot);
+    return true;
+}
+
+/* The bootstrap member can stop before it has written its slot, although another pod has recorded its cluster. */
+static bool lacks_claimant(const struct set_record *record)
+{
+    if (record == NULL || record->state != RECORD_CLUSTER || !record->has_others)
+        return false;
+    for (size_t i = 0; i < record->slot_count; i++)
+        if (strcmp(record->slots[i].name, record->claim.slot) == 0)
+            return false;
+    return true;
+}
+
+/* Names the members that must start while the recorded cluster is unavailable. False if the record names none. */
+static bool add_members_to_start(struct bounded_text *text, const struct join_facts *facts)
+{
+    if (lacks_claimant(facts->record) && add_claimant(text, facts))
+        return true;
+    if (add_scale_for_recorded_slots(text, facts))
+        return true;
+    if (!add_awaited_slots(text, facts, "start these members first: ", false))
+        return false;
+    bounded_text_add_c(text, "; their volumes may hold the cluster's data, and this pod then joins them automatically");
     return true;
 }
 

@@ -74,6 +74,22 @@ static void the_first_pod_names_the_pods_it_waits_for(void **state)
     free(bench);
 }
 
+static void a_bootstrap_pod_without_a_slot_may_have_the_data(void **state)
+{
+    struct bench *bench = power_cut();
+
+    (void)state;
+    bench->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .name = "pod", .replicas = 3};
+    bench->record.has_others = true;
+    snprintf(bench->record.claim.slot, sizeof bench->record.claim.slot, "pod-5");
+    assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER);
+    assert_contains(" to at least 6: the cluster's data may be on the volume of pod-5");
+    snprintf(bench->record.claim.slot, sizeof bench->record.claim.slot, "%s", bench->record.slots[3].name);
+    assert_prints_no_command(bench, REASON_RECORD_HAS_CLUSTER); /* its slot says that it has left */
+    assert_contains(" first: pod-1, pod-2;");
+    free(bench);
+}
+
 /* The volumes with the cluster's data belong to pods that were scaled down. The message gives the replica count that is
  * needed. */
 static void members_without_pods_need_a_scale_up(void **state)
@@ -358,6 +374,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_pod_names_the_pods_it_waits_for),
         cmocka_unit_test(a_member_known_only_by_address_may_hold_the_data),
+        cmocka_unit_test(a_bootstrap_pod_without_a_slot_may_have_the_data),
         cmocka_unit_test(members_without_pods_need_a_scale_up),
         cmocka_unit_test(a_wait_for_quorum_explains_how_to_regain_it),
         cmocka_unit_test(without_a_member_list_the_voters_come_from_the_record),
