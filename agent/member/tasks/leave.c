@@ -35,22 +35,6 @@ static void report_step(struct leaving *leaving, const struct iteration *iterati
     report_progress(leaving, iteration, &message);
 }
 
-/* --- leadership transfer --- */
-bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
-                             struct deadline deadline)
-{
-    struct usher *usher = iteration->usher;
-    struct etcd_answer answer = {0};
-
-    leaving->leader_moves_tried++;
-    usher->world->etcd.move_leader(usher->world->self, usher->settings->local_endpoint, to, deadline, &answer);
-    if (answer.outcome == CALL_OK)
-        usher->counters.leader_moves++;
-    else
-        log_warn("the leadership transfer failed: %s", answer.message);
-    return answer.outcome == CALL_OK;
-}
-
 /* --- the removal of our member --- */
 enum { CALL_LEAST_MS = 1000, WATCH_MS = 1000, WATCH_EVERY_MS = 20, DRAIN_MS = 500, DRAIN_EVERY_MS = 2 };
 

@@ -95,7 +95,7 @@ struct leaving {
     enum reason stayed_for;      /* reason of the last decision, if it was STAY */
 };
 
-/* leave.c: asks our etcd to transfer the leadership to `to`, and logs a failure. Returns true on success. */
+/* restart_hold.c: asks our etcd to transfer the leadership to `to`, and logs a failure. Returns true on success. */
 bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
                              struct deadline deadline);
 

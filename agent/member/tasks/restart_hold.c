@@ -143,6 +143,22 @@ static void other_pods_fill(struct other_pods *others, const struct iteration *i
     facts->others_end_for_ms = is_any_terminating ? observed_at_ms - others->end_since_ms : 0;
 }
 
+/* --- leadership transfer --- */
+bool leaving_transfer_leader(struct leaving *leaving, const struct iteration *iteration, struct member_id to,
+                             struct deadline deadline)
+{
+    struct usher *usher = iteration->usher;
+    struct etcd_answer answer = {0};
+
+    leaving->leader_moves_tried++;
+    usher->world->etcd.move_leader(usher->world->self, usher->settings->local_endpoint, to, deadline, &answer);
+    if (answer.outcome == CALL_OK)
+        usher->counters.leader_moves++;
+    else
+        log_warn("the leadership transfer failed: %s", answer.message);
+    return answer.outcome == CALL_OK;
+}
+
 /* --- the hold --- */
 /* Delays a restart that would lose the quorum, and transfers the leadership before a leader stops. */
 
