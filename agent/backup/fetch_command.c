@@ -51,19 +51,22 @@ static bool save_origin(const char *path, const struct timeline_result *result, 
     return saved_origin_write(data_dir, (struct cluster_id){0}, &origin, err);
 }
 
-/* The file gets its name last, so that the agent never reads one whose password is half reset. */
 /* The parent reports a failure in one long line, among all that it has observed. A wrong or missing key lasts until
  * the user acts, so it gets a short line of its own, once. */
 static void warn_of_key(enum reason reason)
 {
     static enum reason warned;
+    struct message message;
 
     if ((reason != REASON_STORE_KEY_MISSING && reason != REASON_STORE_KEY_WRONG) || reason == warned)
         return;
     warned = reason;
-    fprintf(stderr, JOB_WARNING_PREFIX "%s. Next: %s\n", reason_sentence(reason), reason_remedy(reason));
+    message_set(&message, "%s", reason_sentence(reason));
+    message_next(&message, "%s", reason_remedy(reason));
+    message_print(stderr, JOB_WARNING_PREFIX, &message, "");
 }
 
+/* The file gets its name last, so that the agent never reads one whose password is half reset. */
 static bool fetch(const struct settings *settings, struct store *store, struct usher_error *err)
 {
     const char *path = settings->operands[1];
