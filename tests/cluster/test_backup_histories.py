@@ -175,5 +175,5 @@ def test_an_empty_cluster_notices_data_that_is_only_in_segments(bed):
     new, = plain_pods(bed, folder, 1, "east")
     new.start_and_wait()
     wait_until(lambda: len(list(folder.glob("etcd-2*"))) == 2 or "location" in warnings_of(new), "a snapshot or a warning")
-    assert list(folder.glob("etcd-2*")) == [snapshot] and f"--from file:{snapshot} --to-revision={revision}`" in warnings_of(new)
+    assert list(folder.glob("etcd-2*")) == [snapshot] and f"`etcd-usher restore file:{snapshot} --to-revision={revision}`" in warnings_of(new)
     assert list(written_keys(bed, snapshot, f"--to-revision={revision}")) == ["data"]
