@@ -51,7 +51,13 @@ def test_a_new_cluster_grows_with_it(bed, secret):  # noqa: F811
     for pod in pods:
         pod.env_extra["USHER_ENABLE_AUTH"] = "true"
         pod.begin()
-    wait_until(lambda: all([pod.go_on() for pod in pods]), "all pods have started", 120)
+
+    def has_started(pod):
+        """A login that coincides with the enabling makes the sidecar withdraw the plan. The launcher exits, and the kubelet restarts it."""
+        if pod.go_on() and not pod.etcd.is_running:
+            pod.start_etcd()
+        return pod.starting is None and pod.probe()[0] == 200
+    wait_until(lambda: all([has_started(pod) for pod in pods]), "all pods have started", 120)
     for pod in pods:
         wait_enabled(pod)
 
