@@ -126,11 +126,14 @@ def test_who_is_not_reached_from_one_pod_is_not_dead(bed, network):
 
 def add_root_user(pod):
     """etcd 3.4 hashes the password while it applies the request. On a busy machine the request times out, and still takes effect."""
-    try:
-        return call(pod.client, "/v3/auth/user/add", {"name": "root", "password": "secret"}, timeout=120)
-    except RuntimeError as error:
-        assert "timed out" in str(error) or "already exists" in str(error), error
-        return "already exists" in str(error)
+    def unless_timed_out(path, body):
+        try:
+            return call(pod.client, f"/v3/auth/user/{path}", body, timeout=120)
+        except RuntimeError as error:
+            assert "timed out" in str(error), error
+            return {}
+    unless_timed_out("add", {"name": "root", "password": "secret"})  # a second request would hash again, and time out again
+    wait_until(lambda: "root" in unless_timed_out("list", {}).get("users", []), "etcd has the user root", 120)
 
 
 @pytest.mark.slow
@@ -139,7 +142,7 @@ def test_a_step_waits_for_a_slow_login(bed, secret):  # noqa: F811
     west = bed.pod("etcd-0")
     west.etcd_flags = ["--bcrypt-cost=15"]
     west.start_and_wait()
-    wait_until(lambda: add_root_user(west), "etcd has the user root", 120)
+    add_root_user(west)
     for path, body in (("role/add", {"name": "root"}), ("user/grant", {"user": "root", "role": "root"}), ("enable", {})):
         call(west.client, f"/v3/auth/{path}", body, timeout=120)
     east = bed.pod("etcd-0", "east", join=[west], bootstrap="never")
