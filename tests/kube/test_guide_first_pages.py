@@ -22,9 +22,16 @@ def env(town, namespace, tmp_path):
     return {**variables, "PATH": f"{ROOT / 'plugin'}:{variables['PATH']}"}
 
 
+def ignore_roles(walk, where):
+    """Any member may lead, and any pod may answer."""
+    block = walk.guide.block(where)
+    block.shown = [re.sub(r"^[> ] (etcd-\d +\w+) +(leader|voter) ", r"\1 ... ", line) for line in block.shown]
+
+
 def test_readme(town, namespace, env, tmp_path):
     shutil.copytree(ROOT / "plugin", tmp_path / "plugin", symlinks=True)
     walk, release = guides.Walk(README, tmp_path, env, {"YOUR": REGISTRY, "CHART": str(foreign_charts.OWN.path)}), Release(town, namespace, plain=True)
+    ignore_roles(walk, "Install it on Kubernetes")
     printed = walk.run("Install it on Kubernetes")
     assert re.findall(r"^quorum +(\d) voters", printed, re.M) == ["3", "5", "3"]
     release.check(3)
@@ -85,7 +92,7 @@ def test_production_checklist(town, namespace, env, s3_url, tmp_path):  # noqa: 
     agent, = (found for found in release.pods()["etcd-0"]["spec"]["initContainers"] if found["name"] == "usher")
     assert {"name": "USHER_SNAPSHOT_KEEP_FOR", "value": f"{30 * 24 * 3600}s"} in agent["env"]
     assert "EtcdContinuousBackupBehind" in release.kubectl("get", "prometheusrule", "etcd", "-o", "json")
-    assert town.items("podmonitors", namespace)
+    assert "etcd" in release.kubectl("get", "podmonitors", "-o", "name")
 
 
 @contextlib.contextmanager
@@ -104,6 +111,7 @@ def two_pods_down(release):
 def test_on_call(town, namespace, env, tmp_path):
     walk, release = guides.Walk(ON_CALL, tmp_path, env, {}), Release(town, namespace).install(3)
     members = release.ids()
+    ignore_roles(walk, "Start with the status")
     with two_pods_down(release):
         walk.run("Start with the status", wait_s=120)
         assert "kubectl usher status" in walk.run("Look up an alert or a reason")
