@@ -41,11 +41,14 @@ static void read_plain(const char *text, char out[EXIT_LOG_BYTES])
     message_quote(&message, out, EXIT_LOG_BYTES);
 }
 
-/* A line in etcd's console format, or a truncated one, still has all its fields. The user's data must not reach our
- * log and events, which `kubectl usher report` copies whole. */
+/* A line in etcd's console format, or a truncated one, still has all its fields, and etcd 3.4 quotes requests in its
+ * messages. The user's data must not reach our log and events, which `kubectl usher report` copies whole. */
 static void cut_user_data(char *text)
 {
-    static const char *const fields[] = {"\"key\":", "\"value\":", "\"request\":"};
+    static const char *const fields[] = {
+        "\"key",      "\"value\":", "\"range-", "\"request\":", /* fields of a structured line */
+        "request \"", "key:\"",     "key:\\\"",                 /* a request as text */
+    };
 
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
         char *field = strstr(text, fields[i]);

@@ -152,13 +152,27 @@ static void a_warning_is_not_reported_as_the_cause_of_an_exit(void **state)
 
 static void a_key_in_the_last_line_of_etcd_is_not_quoted(void **state)
 {
+    static const struct {
+        const char *line, *kept;
+    } rows[] = {
+        {"2027-01-01T00:00:00Z\tfatal\tno revision\t{\"size\": 1, \"key\": \"/private\"}", "no revision"},
+        {"2027-01-01T00:00:00Z\tfatal\tno range\t{\"range-begin\": \"/private\"}", "no range"},
+        {"2027-01-01 00:00:00.000000 C | etcdserver: cannot apply request \"put:<key:\\\"/private\\\">\"",
+         "cannot apply"},
+        {"panic: unexpected put key:\"/private\" value:\"x\"", "unexpected put"},
+        {"{\"level\":\"fatal\",\"msg\":\"no index\",\"error\":\"key:\\\"/private\\\"\"}", "no index"},
+        {"{\"level\":\"fatal\",\"msg\":\"truncated\",\"error\":\"key:\\\"/private", "truncated"},
+    };
+
     (void)state;
     health = DATA_INTACT;
-    write_plan_file(ETCD_END_FILE, "2027-01-01T00:00:00Z\tfatal\tno revision\t{\"size\": 1, \"key\": \"/private\"}");
     write_plan_file(ETCD_EXIT_FILE, "code 1");
-    run_seconds(30);
-    assert_non_null(strstr(fake.last_event_text, "no revision"));
-    assert_null(strstr(fake.last_event_text, "/private"));
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        write_plan_file(ETCD_END_FILE, rows[i].line);
+        run_seconds(30);
+        if (strstr(fake.last_event_text, rows[i].kept) == NULL || strstr(fake.last_event_text, "/private") != NULL)
+            fail_msg("%s: %s", rows[i].line, fake.last_event_text);
+    }
 }
 
 static void only_a_fatal_error_explains_an_exit_of_unknown_status(void **state)
