@@ -11,7 +11,7 @@ pod, the set record, the StatefulSet, its pods and claims, events, and recent lo
 in the cluster. A part that cannot be read within $report_limit s is noted in problems.txt.
 
 It reads no Secret, and leaves out passwords and etcd's keys and values. The archive does contain
-the names of hosts, users, images and buckets, and IP addresses.
+the names of hosts, users, images and buckets, IP addresses, and the key prefixes of roles.
 
 FILE is etcd-usher-report-TIME.tar.gz by default.
 
