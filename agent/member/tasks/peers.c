@@ -16,6 +16,7 @@ enum { ASK_EVERY_MS = 5000, ASK_MS = 1000, QUORUM_GRACE_MS = 5000, LIST_BYTES = 
 
 struct peers_memory {
     bool are_not_created;
+    bool are_scaled_down; /* `logged` then has the replica count that restores the quorum */
     struct voters voters;
     int64_t asked_at_ms; /* 0 = never */
     struct message logged;
@@ -110,6 +111,7 @@ static void report_scaled_down_voters(struct peers_memory *memory, const struct 
     char pods[LIST_BYTES] = "", start[64] = "";
     struct message message;
 
+    memory->are_scaled_down = false;
     iteration_read_record(iteration); /* it shows which pods restarted with an empty volume */
     if (report_lost_quorum(memory, iteration))
         return;
@@ -129,6 +131,7 @@ static void report_scaled_down_voters(struct peers_memory *memory, const struct 
                  missing.is_guess ? " (matched by name only: first check that no other site has a pod of that name)"
                                   : "");
     log_once(memory, iteration, LOG_LEVEL_WARN, REASON_SEATS_MISSING, &message);
+    memory->are_scaled_down = true;
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
@@ -142,7 +145,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     bool were_missing = memory->are_not_created;
 
     if (!has_to_ask(iteration, now_ms)) {
-        memory->are_not_created = false;
+        memory->are_not_created = memory->are_scaled_down = false;
         message_clear(&memory->logged);
         return;
     }
@@ -168,6 +171,7 @@ static void report(const void *own, struct report *out)
 
     out->peers_are_not_created = memory->are_not_created;
     out->peers_asked_at_ms = memory->asked_at_ms == 0 ? -1 : memory->asked_at_ms;
+    out->scale_down_warning = memory->are_scaled_down ? &memory->logged : NULL;
 }
 
 const struct sidecar_task task_peers = {run_iteration, report, sizeof(struct peers_memory)};

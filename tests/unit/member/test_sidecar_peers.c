@@ -131,6 +131,23 @@ static void the_required_replica_count_is_logged_once_per_outage(void **state)
     assert_int_equal(log_bench_count(advice), 2);
 }
 
+static void the_status_has_the_required_replica_count_until_the_scale_up(void **state)
+{
+    (void)state;
+    run_for(1);
+    assert_non_null(sidecar.report.scale_down_warning);
+    assert_non_null(strstr(sidecar.report.scale_down_warning->text, "scale the StatefulSet to at least 2"));
+    sidecar.iteration.own.has_quorum = true;
+    run_for(1);
+    assert_null(sidecar.report.scale_down_warning);
+    sidecar.iteration.own.has_quorum = false;
+    run_for(6);
+    assert_non_null(sidecar.report.scale_down_warning);
+    fake.set.replicas = fake.set.created = 3; /* the pods exist again, but their members have not started */
+    run_for(6);
+    assert_null(sidecar.report.scale_down_warning);
+}
+
 static void lost_volumes_are_logged_once(void **state)
 {
     (void)state;
@@ -253,6 +270,7 @@ int main(void)
         TEST(the_api_is_asked_every_five_seconds),
         TEST(the_api_is_read_only_while_the_quorum_is_missing),
         TEST(the_required_replica_count_is_logged_once_per_outage),
+        TEST(the_status_has_the_required_replica_count_until_the_scale_up),
         TEST(lost_volumes_are_logged_once),
         TEST(a_possible_voter_is_awaited),
         TEST(pods_blocked_by_our_readiness_are_reported),
