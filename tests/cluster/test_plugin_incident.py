@@ -6,6 +6,9 @@ from bed import call
 from bed.client import encode
 from bed.everyday import install_fixture, members, result_of, untouched  # noqa: F401
 from bed.process import wait_until
+from bed.releases import programs_of
+from bed.restore import COMPLETE, archives_of, save_snapshot
+from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (secret is a fixture)
 
 
 def report_of(west):
@@ -49,6 +52,42 @@ def test_remove_member_while_a_node_is_lost(bed, install):
     assert partial.code == 1 and "etcd-0: unknown" in partial.output and "etcd-2: 0 archives" in partial.output
     assert result_of(usher("remove-member", name, "-y", "-o", "json")) == {"ok": True, "dry_run": False, "members": [member]}
     assert set(members(alive[0])) == {pod.peer for pod in alive}
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+@pytest.mark.parametrize("commit", [None, "efef1dad"], ids=["today", "efef1dad"])
+def test_remove_member_with_tls_and_authentication(bed, install, secret, commit):  # noqa: F811
+    authority = Authority(bed.folder, "ours")
+    *alive, lost = pods = tls_set(bed, authority, 3, authority.client(), user="root", password_file=secret)
+    for pod in pods:
+        pod.programs = commit and programs_of(commit)
+    west = install(pods)
+    enable_auth(alive[0])
+    usher, name, member = west.kubectl.usher, lost.flags["name"], members(alive[0])[lost.peer]
+    listed = usher("archives")
+    assert (listed.code, "too old to list archives" in listed.output) == ((1, True) if commit else (0, False))
+
+    west.lose_nodes(lost)
+    wait_until(lambda: usher("remove-member", name, "--dry-run", "-y").code == 0, "the member is known to be dead", 90, every=1)
+    assert result_of(usher("remove-member", name, "-y", "-o", "json")) == {"ok": True, "dry_run": False, "members": [member]}
+    assert set(members(alive[0])) == {pod.peer for pod in alive}
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_delete_the_data_that_a_restore_replaced(bed, install, secret):  # noqa: F811
+    authority = Authority(bed.folder, "ours")
+    pod, = tls_set(bed, authority, 1, authority.client(), user="root", password_file=secret)
+    west = install([pod])
+    enable_auth(pod)
+    assert west.kubectl.usher("restore", "--from", save_snapshot(west, "snapshot.db"), "--yes").outcome == COMPLETE
+    archive, = archives_of(pod)
+    delete = "archives", "etcd-0", "--delete-replaced"
+    planned = west.kubectl.usher(*delete, "--dry-run")
+    assert planned.code == 0 and archive.name in planned.output and archive.exists()
+    assert west.kubectl.usher(*delete, "-y").code == 0 and not archives_of(pod)
+    assert west.kubectl.usher(*delete, "-y").code == 0, "a repetition finds nothing to delete"
 
 
 @pytest.mark.parametrize("native_sidecar", [True, False], ids=["native", "plain"])
