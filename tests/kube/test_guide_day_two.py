@@ -7,9 +7,10 @@ import time
 import guides
 import pytest
 from bed.bed import etcd_binary, etcd_release
+from bed.releases import programs_of
 from counting_writer import CountingWriter
 from lab.config import STORAGE_CLASS
-from lab.image import etcd_image
+from lab.image import etcd_image, usher_image
 from release import ROOT, Release, assert_no_outage, call, claims, client
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
@@ -177,4 +178,21 @@ def test_etcd_is_upgraded_by_a_minor_version(cluster, town, tmp_path):
     with cluster.writing("upgrade etcd"):
         walk.run("Upgrade etcd")
     assert {call(address, "/v3/maintenance/status")["version"] for address in release.addresses()} == {new}
+    assert release.ids() == members
+
+
+def test_the_agent_is_rolled_back(cluster, town, tmp_path):
+    programs, release = programs_of("efef1dad"), cluster.release
+    old_chart, etcd = programs.parents[1] / "charts/etcd", f"v{etcd_release('3.6')}"
+    town.load_image(usher_image(programs, "registry.example/etcd-usher:old", into=tmp_path))
+    cluster.type(f"helm install etcd {old_chart} -f {old_chart}/values-production.yaml "
+                 f"--set usher.image.repository=registry.example/etcd-usher,usher.image.tag=old,image.tag={etcd}")
+    release.wait_ready(3)
+    cluster.type("helm upgrade etcd charts/etcd -f charts/etcd/values-production.yaml && kubectl rollout status statefulset/etcd")
+    cluster.use_generated_credentials()
+    members = release.ids()
+    assert "efef1da" not in cluster.shell("kubectl usher version").stdout
+    walk = cluster.guide(UPGRADES, REVISION="1", OLD_CHART=str(old_chart), VERSION=etcd)
+    with cluster.writing("roll back"):
+        assert walk.run("Roll back").count("0.2.0+efef1da") == 3
     assert release.ids() == members
