@@ -8,7 +8,7 @@ import foreign_charts
 import guides
 import pytest
 import yaml
-from release import ROOT, Release
+from release import ROOT, Release, assert_writes_continue, claims
 from test_disaster import KEY, s3_url  # noqa: F401
 from test_guides import prometheus_kind
 
@@ -22,16 +22,16 @@ def env(town, namespace, tmp_path):
     return {**variables, "PATH": f"{ROOT / 'plugin'}:{variables['PATH']}"}
 
 
-def ignore_roles(walk, where):
-    """Any member may lead, and any pod may answer."""
+def compare_only_states(walk, where):
+    """Any member may lead, and any pod may answer. That pod may not have the figures of a member that has just joined."""
     block = walk.guide.block(where)
-    block.shown = [re.sub(r"^[> ] (etcd-\d +\w+) +(leader|voter) ", r"\1 ... ", line) for line in block.shown]
+    block.shown = [re.sub(r"^[> ] (etcd-\d +\w+) +(leader|voter) .*  ", r"\1 ... ", line) for line in block.shown]
 
 
 def test_readme(town, namespace, env, tmp_path):
     shutil.copytree(ROOT / "plugin", tmp_path / "plugin", symlinks=True)
     walk, release = guides.Walk(README, tmp_path, env, {"YOUR": REGISTRY, "CHART": str(foreign_charts.OWN.path)}), Release(town, namespace, plain=True)
-    ignore_roles(walk, "Install it on Kubernetes")
+    compare_only_states(walk, "Install it on Kubernetes")
     printed = walk.run("Install it on Kubernetes")
     assert re.findall(r"^quorum +(\d) voters", printed, re.M) == ["3", "5", "3"]
     release.check(3)
@@ -111,7 +111,7 @@ def two_pods_down(release):
 def test_on_call(town, namespace, env, tmp_path):
     walk, release = guides.Walk(ON_CALL, tmp_path, env, {}), Release(town, namespace).install(3)
     members = release.ids()
-    ignore_roles(walk, "Start with the status")
+    compare_only_states(walk, "Start with the status")
     with two_pods_down(release):
         walk.run("Start with the status", wait_s=120)
         assert "kubectl usher status" in walk.run("Look up an alert or a reason")
@@ -120,3 +120,44 @@ def test_on_call(town, namespace, env, tmp_path):
     assert len(list(tmp_path.glob("*.tar.gz"))) == 1
     release.check(3)
     assert release.ids() == members
+
+
+def wait_for_status(lab, walk, pattern):
+    def status():
+        return " ".join(walk.shell("kubectl usher status").stdout.split())
+    lab.wait(lambda: re.search(pattern, status()), lambda: f"{pattern} in the status: {status()}", 120, 2)
+
+
+@pytest.mark.slow
+def test_on_call_after_a_scale_down_that_etcd_could_not_commit(town, namespace, env, tmp_path):
+    """3 to 1, while two members get no CPU for the whole grace period."""
+    walk, release = guides.Walk(ON_CALL, tmp_path, env, {}), Release(town, namespace).install(3)
+    writer, members = release.write(), release.ids()
+    assert_writes_continue(writer)
+    for pod in ("etcd-1", "etcd-2"):
+        release.signal(pod, "etcd", "SIGSTOP", to_all=True)
+    release.scale(1, wait=False)
+    town.wait(lambda: list(release.pods()) == ["etcd-0"], "the grace period ends", 120)
+    wait_for_status(town, walk, "the removed pods are still voters .*scale the StatefulSet to at least 2")
+
+    walk.run("The quorum is lost / After a scale-down")
+    assert release.ids() == members and "still voters" not in walk.shell("kubectl usher status").stdout
+    release.scale(1)
+    release.check(1, writer)
+
+
+@pytest.mark.slow
+def test_on_call_after_two_volumes_are_lost(town, namespace, env, tmp_path):
+    walk, release = guides.Walk(ON_CALL, tmp_path, env, {}), Release(town, namespace).install(3)
+    writer = release.write()
+    assert_writes_continue(writer)
+    writer.stop()
+    release.check(3, writer)
+    volumes = {name: claim["metadata"]["uid"] for name, claim in claims(release).items()}
+    with two_pods_down(release):
+        wait_for_status(town, walk, "kubectl usher rescue --gone=etcd-[12],etcd-[12]")
+        walk.run("The quorum is lost / If both volumes are lost for good", answer="y")
+    walk.run("The quorum is lost / Once the cluster serves")
+    town.wait(lambda: [name for name, claim in claims(release).items() if claim["metadata"]["uid"] != volumes[name]] == ["data-etcd-1", "data-etcd-2"],
+              "the lost members have new volumes", 120)
+    release.check(3, writer)
