@@ -65,8 +65,7 @@ def test_remove_member_with_tls_and_authentication(bed, install, secret, commit)
     west = install(pods)
     enable_auth(alive[0])
     usher, name, member = west.kubectl.usher, lost.flags["name"], members(alive[0])[lost.peer]
-    listed = usher("archives")
-    assert (listed.code, "too old to list archives" in listed.output) == ((1, True) if commit else (0, False))
+    assert [(one["name"], one["archives"]) for one in result_of(usher("archives", "-o", "json"))["pods"]] == [(pod.name, []) for pod in pods]
 
     west.lose_nodes(lost)
     wait_until(lambda: usher("remove-member", name, "--dry-run", "-y").code == 0, "the member is known to be dead", 90, every=1)
