@@ -82,14 +82,16 @@ def is_recorded(release):
 
 
 def claim(release):
-    """The address of the pod that claimed the founding."""
+    """The address of the pod that has claimed the bootstrap. The kubelet may not have reported it yet, so it is read from the pod's hosts file."""
     lab, found = release.lab, {}
 
     def is_claimed():
         found.update(release.record().get("data", {}))
         return "claim" in found
     lab.wait(is_claimed, "somebody claims the founding", 120, 0)
-    return release.pods()[json.loads(found["claim"])["slot"]]["status"]["podIP"]
+    pod = release.pods()[json.loads(found["claim"])["slot"]]["metadata"]
+    hosts = lab.nodes[1].run("cat", f"/var/lib/kubelet/pods/{pod['uid']}/etc-hosts")
+    return next(line.split()[0] for line in hosts.splitlines() if pod["name"] in line.split())
 
 
 def stop_before_it_is_recorded(release, moment):
