@@ -15,6 +15,7 @@ from release import ROOT, Release, assert_no_outage, call, claims, client
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
 TLS, STORAGE, UPGRADES = "docs/tls.md", "docs/storage.md", "docs/upgrades.md"
+OLD_AGENT = "registry.example/etcd-usher:old"
 
 
 class Cluster:
@@ -181,18 +182,27 @@ def test_etcd_is_upgraded_by_a_minor_version(cluster, town, tmp_path):
     assert release.ids() == members
 
 
-def test_the_agent_is_rolled_back(cluster, town, tmp_path):
+def agent_images(release):
+    return {container["image"] for pod in release.pods().values() for container in pod["spec"]["initContainers"]}
+
+
+@pytest.mark.parametrize("command", ["rollback", "upgrade"])
+def test_the_agent_is_rolled_back(cluster, town, tmp_path, command):
     programs, release = programs_of("efef1dad"), cluster.release
     old_chart, etcd = programs.parents[1] / "charts/etcd", f"v{etcd_release('3.6')}"
-    town.load_image(usher_image(programs, "registry.example/etcd-usher:old", into=tmp_path))
+    town.load_image(usher_image(programs, OLD_AGENT, into=tmp_path))
     cluster.type(f"helm install etcd {old_chart} -f {old_chart}/values-production.yaml "
                  f"--set usher.image.repository=registry.example/etcd-usher,usher.image.tag=old,image.tag={etcd}")
     release.wait_ready(3)
     cluster.type("helm upgrade etcd charts/etcd -f charts/etcd/values-production.yaml && kubectl rollout status statefulset/etcd")
     cluster.use_generated_credentials()
     members = release.ids()
-    assert "efef1da" not in cluster.shell("kubectl usher version").stdout
+    assert OLD_AGENT not in agent_images(release)
     walk = cluster.guide(UPGRADES, REVISION="1", OLD_CHART=str(old_chart), VERSION=etcd)
     with cluster.writing("roll back"):
-        assert walk.run("Roll back").count("0.2.0+efef1da") == 3
-    assert release.ids() == members
+        if command == "rollback":
+            walk.run("Roll back / If only the agent and the chart have changed")
+        else:
+            walk.run("Roll back / Otherwise")
+        walk.run("Roll back / Then wait for the rollout")
+    assert agent_images(release) == {OLD_AGENT} and release.ids() == members
