@@ -1,7 +1,8 @@
 """Runs the commands of docs/kubernetes.md that install, uninstall and leave the chart."""
 import guides
 import pytest
-from release import Release, assert_writes_continue, read_keys
+from release import Release, assert_no_outage, assert_writes_continue, read_keys
+from test_agent_outage import set_agent_image
 from test_guide_day_two import Cluster
 
 pytestmark = pytest.mark.slow
@@ -48,3 +49,22 @@ def test_the_cluster_continues_without_the_agent(town, namespace, tmp_path, sett
     release.scale(4, wait=False)
     town.wait(lambda: "etcd-3" in release.pods() and release.restarts("etcd-3", "etcd") > 0, "etcd exits on an empty volume", 120)
     assert "etcd-3" not in release.ready()
+
+
+@pytest.mark.extended
+def test_the_agent_is_removed_while_it_fails_in_every_pod(town, namespace, tmp_path):
+    cluster = Cluster(town, namespace, tmp_path).install("usher.installBy=hook").use_generated_credentials()
+    release = cluster.release
+    release.check(3)
+    member_ids, writer = release.ids(), release.write()
+    set_agent_image(release, release.pods()["etcd-0"]["spec"]["containers"][0]["image"])
+    for pod in member_ids:
+        release.signal(pod, "usher", "SIGKILL")  # after SIGTERM, the agent would serve for the whole leave timeout
+    town.wait(lambda: not release.ready(), "no pod is ready", 120)
+
+    cluster.guide(GUIDE).run("Continue without the agent")
+    assert_writes_continue(writer)
+    writer.stop()
+    assert_no_outage(writer)
+    assert release.ids() == member_ids and len(release.ready()) == 3
+    assert not set(writer.acknowledged) - read_keys(release.address("etcd-0"))
