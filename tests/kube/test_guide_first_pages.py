@@ -8,7 +8,7 @@ import foreign_charts
 import guides
 import pytest
 import yaml
-from release import ROOT, Release, assert_writes_continue, claims
+from release import ROOT, Release, assert_writes_continue, claims, client
 from test_disaster import KEY, s3_url  # noqa: F401
 from test_guides import prometheus_kind
 
@@ -153,11 +153,15 @@ def test_on_call_after_two_volumes_are_lost(town, namespace, env, tmp_path):
     assert_writes_continue(writer)
     writer.stop()
     release.check(3, writer)
-    volumes = {name: claim["metadata"]["uid"] for name, claim in claims(release).items()}
     with two_pods_down(release):
-        wait_for_status(town, walk, "kubectl usher rescue --gone=etcd-[12],etcd-[12]")
-        walk.run("The quorum is lost / If both volumes are lost for good", answer="y")
-    walk.run("The quorum is lost / Once the cluster serves")
-    town.wait(lambda: [name for name, claim in claims(release).items() if claim["metadata"]["uid"] != volumes[name]] == ["data-etcd-1", "data-etcd-2"],
-              "the lost members have new volumes", 120)
+        for pod in ("etcd-1", "etcd-2"):  # a pod whose claim has lost its volume stays Pending
+            volume = claims(release)[f"data-{pod}"]["spec"]["volumeName"]
+            town.kubectl("delete", "pv", volume, "--wait=false")
+            town.kubectl("patch", "pv", volume, "--type=merge", "-p", json.dumps({"metadata": {"finalizers": None}}))
+    wait_for_status(town, walk, "kubectl usher rescue --gone=etcd-[12],etcd-[12]")
+
+    walk.run("The quorum is lost / If both volumes are lost for good", answer="y")
+    client.HEADERS_OF.clear()  # the tokens belong to the old cluster
+    assert release.names() == ["etcd-0"]
+    walk.run("The quorum is lost / Only after that rescue or restore", answer="y")
     release.check(3, writer)
