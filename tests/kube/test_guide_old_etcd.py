@@ -1,4 +1,5 @@
 """docs/from-old-etcd.md, typed from the first command to the last: three machines of etcd 3.3 with keys of both APIs, and at the end three pods of today's etcd with all of it."""
+import functools
 import http.client
 import subprocess
 import urllib.parse
@@ -46,6 +47,8 @@ def machines(town, request):
         request.addfinalizer(machine.remove)
         machine.power_on()
         plug_in(town.control, machine, 40 + number, town.addresses)
+        # Closed sockets can keep a network namespace alive, and with it the name of its link.
+        request.addfinalizer(functools.partial(town.control.run, "ip", "link", "delete", machine.name))
         machine.start("etcd", etcd_binary("3.3"), f"--name={machine.name}", f"--data-dir={machine.folder}/etcd", f"--listen-peer-urls=http://{address}:2380",
                       f"--initial-advertise-peer-urls=http://{address}:2380", f"--listen-client-urls=http://{address}:2379",
                       f"--advertise-client-urls=http://{address}:2379", f"--initial-cluster={cluster}", "--enable-v2")
