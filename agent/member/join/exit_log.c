@@ -12,20 +12,49 @@
 
 enum { FILE_BYTES = 8192 };
 
-static bool read_json(const char *text, char out[EXIT_LOG_BYTES])
+/* Copies the string after `label`; "" if there is none. `fields` may be truncated, so it is not parsed as a whole. */
+static void read_field(const char *fields, const char *label, char out[EXIT_LOG_BYTES])
 {
-    json_t *line = json_loads(text, 0, NULL);
-    const char *error = json_text_of(line, "error"), *message = json_text_of(line, "msg");
-    bool is_line = message[0] != '\0', is_warning = json_text_is(line, "level", "warn");
+    const char *at = strstr(fields, label);
+    json_t *value = at == NULL ? NULL : json_loads(at + strlen(label), JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, NULL);
 
+    snprintf(out, EXIT_LOG_BYTES, "%s", json_is_string(value) ? json_string_value(value) : "");
+    json_decref(value);
+}
+
+/* The columns are separated by tabs, and the message is the last one before the fields. */
+static void read_console_message(const char *line, const char *fields, char out[EXIT_LOG_BYTES])
+{
+    const char *message = fields;
+
+    while (message > line && message[-1] != '\t')
+        message--;
+    snprintf(out, EXIT_LOG_BYTES, "%.*s", (int)(fields - message), message);
+}
+
+/* Reads a line in etcd's JSON or console format. Only the message and the error are quoted: any other field may hold
+ * the user's data, which must not reach our log and events, because `kubectl usher report` copies them whole. */
+static bool read_structured(const char *line, char out[EXIT_LOG_BYTES])
+{
+    const char *fields = line[0] == '{' ? line : strstr(line, "\t{");
+    char message[EXIT_LOG_BYTES], error[EXIT_LOG_BYTES], level[EXIT_LOG_BYTES];
+
+    if (fields == NULL)
+        return false;
+    if (line[0] == '{')
+        read_field(fields, "\"msg\":", message);
+    else
+        read_console_message(line, fields, message);
+    read_field(fields, "\"error\":", error);
+    read_field(fields, "\"level\":", level);
     if (error[0] != '\0' &&
         strcmp(message, "discovery failed") == 0) /* etcd 3.5 to 3.7 log this for any startup error */
         snprintf(out, EXIT_LOG_BYTES, "%.700s", error);
-    else if (is_line)
-        snprintf(out, EXIT_LOG_BYTES, "%s%.300s%s%.400s", is_warning ? "its last warning, possibly unrelated: " : "",
-                 message, error[0] != '\0' ? ": " : "", error);
-    json_decref(line);
-    return is_line;
+    else
+        snprintf(out, EXIT_LOG_BYTES, "%s%.300s%s%.400s",
+                 strcmp(level, "warn") == 0 ? "its last warning, possibly unrelated: " : "", message,
+                 error[0] != '\0' ? ": " : "", error);
+    return true;
 }
 
 /* A launcher refusal is a message in its one-line form. Flatten it, since it becomes part of another message. */
@@ -41,27 +70,23 @@ static void read_plain(const char *text, char out[EXIT_LOG_BYTES])
     message_quote(&message, out, EXIT_LOG_BYTES);
 }
 
-/* A line in etcd's console format, or a truncated one, still has all its fields, and etcd 3.4 quotes requests in its
- * messages. The user's data must not reach our log and events, which `kubectl usher report` copies whole. */
-static void cut_user_data(char *text)
+/* etcd 3.4 quotes requests in its messages, and so may an error or a panic. */
+static void cut_request(char *text)
 {
-    static const char *const fields[] = {
-        "\"key",      "\"value\":", "\"range-", "\"request\":", /* fields of a structured line */
-        "request \"", "key:\"",     "key:\\\"",                 /* a request as text */
-    };
+    static const char *const beginnings[] = {"request \"", "key:\"", "key:\\\""};
 
-    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
-        char *field = strstr(text, fields[i]);
-        if (field != NULL)
-            *field = '\0';
+    for (size_t i = 0; i < sizeof beginnings / sizeof beginnings[0]; i++) {
+        char *request = strstr(text, beginnings[i]);
+        if (request != NULL)
+            *request = '\0';
     }
 }
 
 void exit_log_parse_line(const char *line, char out[EXIT_LOG_BYTES])
 {
-    if (!read_json(line, out))
+    if (!read_structured(line, out))
         read_plain(line, out);
-    cut_user_data(out);
+    cut_request(out);
     for (char *at = out; *at != '\0'; at++)
         if ((unsigned char)*at < ' ')
             *at = ' ';
