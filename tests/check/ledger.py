@@ -51,7 +51,6 @@ def read(name):
 
 
 def write(name, value):
-    FOLDER.mkdir(parents=True, exist_ok=True)
     (FOLDER / name).write_text(json.dumps(value))
 
 

@@ -172,7 +172,8 @@ def main(target, *names):
         if name not in parts:
             print(f"make {target} has no part '{name}'. The parts are: {' '.join(parts)}", file=sys.stderr)
             return 2
-    LOGS.mkdir(parents=True, exist_ok=True)
+    for folder in (LOGS, ledger.FOLDER):
+        folder.mkdir(parents=True, exist_ok=True)
     suites = suites_of(parts[name] for name in dict.fromkeys(names or (CHECK if target == "check" else EXTENDED)))
     try:
         check = Check(suites)

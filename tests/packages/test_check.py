@@ -168,6 +168,12 @@ def test_the_versions_rotate_after_a_pass_and_not_after_a_failure(checkout):
     assert checkout.run(USHER_ROTATION="7") == 0 and checkout.ran == {"first": "7", "second": "7"}
 
 
+def test_a_clean_clone_records_its_tests_with_a_given_rotation(checkout):
+    """Each job of the nightly workflow starts like this."""
+    checkout.write("first", f'touch "$USHER_PASSED" && {PASSES}')
+    assert checkout.run("check", "first", USHER_ROTATION="7") == 0
+
+
 def test_parts_are_chosen_by_name_from_both_targets(checkout):
     assert checkout.run("check", "soak", "first") == 0 and sorted(checkout.ran) == ["first", "soak"]
     assert "not run: second lint (make check)" in checkout.lines
