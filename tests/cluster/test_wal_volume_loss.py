@@ -17,18 +17,28 @@ def start(bed, deploy):
     return west, pods, Cluster.of(pods[0])
 
 
-def test_a_database_without_its_wal_is_saved_and_restored(bed, deploy, tmp_path):
-    west, pods, cluster = start(bed, deploy)
+def lose_wals_and_restore(west, pods, source, file):
     west.lose_nodes(*pods)
     for pod in pods:
         shutil.rmtree(pod.flags["wal-dir"])
     west.return_nodes(*pods)
-    saved = west.exec(pods[1], "snapshot", "-", "--from-volume")
+    saved = west.exec(source, "snapshot", "-", "--from-volume")
     assert saved.returncode == 0, saved.stderr
-    (tmp_path / "saved.db").write_bytes(saved.stdout)
-    assert west.exec(pods[1], "snapshot", f"file:{tmp_path}", "--from-volume").returncode == 1
-    assert west.kubectl.usher("restore", "--from", tmp_path / "saved.db", "--allow-older", "--yes").outcome == COMPLETE
+    file.write_bytes(saved.stdout)
+    assert west.exec(source, "snapshot", f"file:{file.parent}", "--from-volume").returncode == 1
+    assert west.kubectl.usher("restore", "--from", file, "--allow-older", "--yes").outcome == COMPLETE
+
+
+def test_a_database_without_its_wal_is_saved_and_restored(bed, deploy, tmp_path):
+    """The second time, the database is that of the pod that ran the first restore."""
+    west, pods, cluster = start(bed, deploy)
+    lose_wals_and_restore(west, pods, pods[1], tmp_path / "first.db")
     assert_replaced(cluster, pods, has=["kept"], lacks=[])
+
+    put_on_disk(pods, "later")
+    cluster = Cluster.of(pods[0])
+    lose_wals_and_restore(west, pods, pods[0], tmp_path / "second.db")
+    assert_replaced(cluster, pods, has=["kept", "later"], lacks=[])
 
 
 def test_a_snapshot_is_restored_over_a_wal_without_its_database(bed, deploy):

@@ -43,8 +43,13 @@ def lose(release, volume, *pods):
     """Returns when each pod has a successor, with a new claim for this volume only."""
     before, names = claim_uids(release), [f"{volume}-{pod}" for pod in pods]
     release.kubectl("delete", "pvc", *names, "--wait=false")
-    # After --force, the old agent may still run when its volume is deleted, and react before its successor does.
-    release.end_pods(*pods, *(["--grace-period=0", "--force"] if pods == PODS else []))
+    if pods == PODS:
+        # After --force, an old agent outlives its volume. It would react while the other members still have a quorum.
+        for pod in pods:
+            release.signal(pod, "usher", "SIGSTOP")
+        release.end_pods(*pods, "--grace-period=0", "--force")
+    else:
+        release.end_pods(*pods)
     release.lab.wait(lambda: all(claim_uids(release).get(name, before[name]) != before[name] for name in names), f"new claims {names}", 180)
 
 
