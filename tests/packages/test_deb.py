@@ -75,6 +75,7 @@ def can_install():
 
 
 @pytest.mark.skipif(not can_install(), reason="installing needs root on a Debian that may mount")
+@pytest.mark.one_version
 def test_the_main_job_from_the_installed_programs(bed, tmp_path, monkeypatch):
     output_of("make", "deb", f"PACKED={tmp_path}", cwd=ROOT)
     installed = tmp_path / "installed"

@@ -53,6 +53,7 @@ def openssl_reads_its_configuration(static, bed, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.skipif(os.geteuid() != 0, reason="looking into the image's file system needs root")
+@pytest.mark.one_version
 def test_the_image_holds_what_is_used_and_names_it(tmp_path, bed):
     subprocess.run(["make", "FLAVOUR=static", "all"], cwd=ROOT, check=True)
     static, root = ROOT / "build/static", tmp_path / "root"
