@@ -155,7 +155,7 @@ def test_recover_from_a_raised_count_without_the_post_renderer(user_of):
 
     # Four new pods are a majority of seven, which is the worst case.
     release.lab.helm("upgrade", "db", foreign_charts.OWN.path, "-n", release.namespace, "--set", "replicas=7")
-    release.wait_rolled().wait_ready(7)
+    release.wait_rolled(limit=3 * 300).wait_ready(7)  # as the page says, each of the three restarts can be held for 280 s
     release.lab.wait(lambda: members_of_one(release, release.address(first)), f"{first} serves", 120)
     assert len(members_of_one(release, release.address(first))) == 3
 
