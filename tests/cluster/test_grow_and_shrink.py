@@ -93,10 +93,9 @@ def test_never_means_never(bed):
 
 def test_a_removed_member_is_held_back(bed):
     """Somebody removes a member while its pod runs: it is not pushed back in; the next pod joins anew, the old data is kept."""
-    from bed import call
     pods = bed.grow(bed.set(3))
     old = pods[2].member_id
-    wait_until(lambda: not _refused(lambda: call(pods[0].client, "/v3/cluster/member/remove", {"ID": str(old)})), "member remove")
+    bed.remove_member(pods[0], old)
     wait_until(lambda: pods[2].launch()["state"] == "removed", "the plan says removed")
     wait_until(lambda: not pods[2].etcd.is_running, "etcd has ended by itself")
     wait_until(lambda: pods[2].probe()[0] == 503, "not ready any more")
@@ -104,11 +103,3 @@ def test_a_removed_member_is_held_back(bed):
     pods[2].start_and_wait()
     bed.check(pods)
     assert pods[2].member_id != old
-
-
-def _refused(action):
-    try:
-        action()
-    except RuntimeError as error:
-        return str(error)
-    return ""

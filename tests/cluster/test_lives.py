@@ -3,8 +3,7 @@ import json
 import shutil
 
 import pytest
-from bed import Writer, call
-from bed.bed import unless_refused
+from bed import Writer
 from bed.process import wait_until
 
 
@@ -205,7 +204,7 @@ def test_a_copy_beside_good_data_is_no_wrong_path(bed):
         pod.wait_ready()
     assert ids(pods) == before
     pods[2].kill()
-    wait_until(lambda: unless_refused(lambda: call(pods[0].client, "/v3/cluster/member/remove", {"ID": str(before[2])})), "removed", every=0.5)
+    bed.remove_member(pods[0], before[2])
     pods[2].start_and_wait()
     bed.check(pods)
     wait_until(lambda: json.loads((pods[2].data / "usher.json").read_text())["was-voter"], "its notes tell")
@@ -218,11 +217,10 @@ def test_a_copy_beside_good_data_is_no_wrong_path(bed):
 
 def test_stale_data_is_archived(bed):
     """The member was removed while its pod was down: its data is kept under a name that a person understands."""
-    from bed import call
     pods = bed.grow(bed.set(3, leave="asked"))
     old = pods[2].member_id
     pods[2].kill()
-    call(pods[0].client, "/v3/cluster/member/remove", {"ID": str(old)})
+    bed.remove_member(pods[0], old)
     pods[2].start_and_wait()
     bed.check(pods)
     assert pods[2].member_id != old
@@ -259,8 +257,7 @@ def test_an_archive_of_two_volumes_stays_whole(bed):
     wal.parent.mkdir()
     pods[1].flags["wal-dir"] = wal
     bed.grow(pods)
-    old = {"ID": str(pods[1].member_id)}
-    wait_until(lambda: unless_refused(lambda: call(pods[0].client, "/v3/cluster/member/remove", old)), "it is removed", every=0.5)
+    bed.remove_member(pods[0], pods[1].member_id)
     pods[1].kill()
     pods[1].start_and_wait()
     archive, = pods[1].data.glob("usher-archive-*")

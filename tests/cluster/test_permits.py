@@ -4,8 +4,6 @@ import shutil
 
 import pytest
 from bed import Writer
-from bed.bed import unless_refused
-from bed.process import wait_until
 from test_versions import needs
 
 
@@ -93,11 +91,10 @@ def test_expected_cluster_id(bed):
 
 def test_rejoin_never_holds_etcd_back(bed):
     """--rejoin=never: a removed member's pod ends init with 0 and a plan that says removed."""
-    from bed import call
     pods = bed.grow(bed.set(3, leave="asked"))
     old = pods[2].member_id
     pods[2].kill()
-    wait_until(lambda: unless_refused(lambda: call(pods[0].client, "/v3/cluster/member/remove", {"ID": str(old)})), "removed", every=0.5)
+    bed.remove_member(pods[0], old)
     pods[2].flags["rejoin"] = "never"
     pods[2].new_life()
     result = pods[2].init()

@@ -124,7 +124,7 @@ def test_with_init_replaces_stale_data(bed):
     pods = bed.grow(bed.set(3, leave="asked"))
     old = pods[2].member_id
     pods[2].kill()
-    call(pods[0].client, "/v3/cluster/member/remove", {"ID": str(old)})
+    bed.remove_member(pods[0], old)
     pods[2].new_life()
     pods[2].start_sidecar("--with-init")
     wait_until(lambda: (pods[2].plan / "launch").exists() and pods[2].launch()["state"] == "start", "the plan")
@@ -139,13 +139,7 @@ def test_rejoin_always(bed):
     """--rejoin=always: a removed member comes back by itself, as a new one."""
     pods = bed.grow(bed.set(3, leave="asked", rejoin="always"))
     old = pods[2].member_id
-
-    def removed():
-        try:
-            return call(pods[0].client, "/v3/cluster/member/remove", {"ID": str(old)})
-        except RuntimeError:
-            return None
-    wait_until(removed, "member remove")
+    bed.remove_member(pods[0], old)
     wait_until(lambda: not pods[2].etcd.is_running, "etcd has ended by itself")
 
     def is_back():

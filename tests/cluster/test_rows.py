@@ -20,16 +20,6 @@ def refused(pod, *words):
     assert not (pod.plan / "launch").exists() or pod.launch()["state"] != "start"
 
 
-def remove(pod, member_id):
-    """Until etcd does it: it wants all voters connected for five seconds."""
-    def is_removed():
-        try:
-            return call(pod.client, "/v3/cluster/member/remove", {"ID": str(member_id)})
-        except RuntimeError:
-            return None
-    wait_until(is_removed, "member remove")
-
-
 def stranger(bed):
     """A cluster of somebody else's."""
     pod = bed.pod("etcd-0", "strangers", set_record=None, bootstrap="once:etcd-0", leave="asked")
@@ -183,7 +173,7 @@ def test_stale_data_and_the_policy_says_refuse(bed):
     pods = bed.grow(bed.set(3, leave="asked", stale_data="refuse"))
     old = pods[2].member_id
     pods[2].kill()
-    remove(pods[0], old)
+    bed.remove_member(pods[0], old)
     refused(pods[2], "stale-refused", f"archive={old:x}")
     pods[2].permit(f"archive={old:x}")
     pods[2].start_and_wait()
@@ -309,7 +299,7 @@ def test_a_full_volume_and_a_member_removed_for_it(bed):
     with contextlib.suppress(OSError), open(f"{volume.inside}/rest", "wb", buffering=0) as rest:
         while rest.write(bytes(4096)):
             pass
-    remove(pods[0], old)
+    bed.remove_member(pods[0], old)
     refused(pods[2], "no-space-to-archive", f"drop={old:x}")
     bed.record_path("west").write_text(json.dumps({**bed.record(), "permit": f"drop={old:x}"}))
     pods[2].begin()
@@ -332,7 +322,7 @@ def test_no_space_to_archive(bed):
     for _ in range(24):  # a database that is larger than what will be left
         call(pods[0].client, "/v3/kv/put", {"key": "YmlnAA==", "value": "A" * 1024 * 1024})
     bed.settle(pods)
-    remove(pods[0], old)
+    bed.remove_member(pods[0], old)
     pods[1].kill()
     volume.fill(all_but=8 * 1024 * 1024)
     refused(pods[1], "no-space-to-archive", f"drop={old:x}")

@@ -276,6 +276,10 @@ class Bed:
         call(pod.client, "/v3/kv/range", {"key": "YQ==", "count_only": True})
         return call(pod.client, "/v3/cluster/member/list", {"linearizable": True})["members"]
 
+    def remove_member(self, pod, member_id):
+        """Asks the etcd of `pod`, without an agent. etcd may refuse until the voters have been connected for 5 s."""
+        wait_until(lambda: unless_refused(lambda: call(pod.client, "/v3/cluster/member/remove", {"ID": str(member_id)})), "member remove", every=0.5)
+
     def check(self, pods, writer=None):
         """One cluster ID, exactly these members, all voters and started, same hash everywhere, no acknowledged write lost."""
         if writer is not None:
