@@ -171,6 +171,13 @@ static bool try_other_form(struct etcd_client *client, const char *address)
     return try_next_address(client);
 }
 
+/* A failed connection explains the login's failure only if no member has answered, and none is left to ask. */
+static bool explains_failure(const struct etcd_login *login, const char *address, const struct http_reply *reply)
+{
+    return reply->outcome != HTTP_NOT_SENT ||
+           (!login->was_sent && address == login->addresses[login->address_count - 1]);
+}
+
 /* The first token wins. Learners reject all logins, and unresponsive members are skipped. */
 static void on_login_reply(void *self, struct http_batch *batch, void *tag, const struct http_reply *reply)
 {
@@ -216,7 +223,8 @@ static void on_login_reply(void *self, struct http_batch *batch, void *tag, cons
         default: break;
         }
     }
-    set_problem(login, REASON_ACCESS_LOGIN, message);
+    if (explains_failure(login, tag, reply))
+        set_problem(login, REASON_ACCESS_LOGIN, message);
     (void)try_next_address(client);
 }
 

@@ -579,22 +579,60 @@ static void a_write_is_never_sent_twice(void **state)
     }
 }
 
-static void a_login_that_reached_no_server_does_not_delay_the_next(void **state)
+/* Returns a socket that is bound to `url`, but refuses connections. */
+static int closed_port(char url[URL_BYTES])
 {
-    struct bench *bench = *state;
-    char closed[URL_BYTES];
-    const char *address = closed;
-    int fd = socket(AF_INET, SOCK_STREAM, 0); /* bound, but not listening */
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
     struct sockaddr_in own = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t bytes = sizeof own;
 
     assert_int_equal(bind(fd, (struct sockaddr *)&own, bytes), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&own, &bytes), 0);
-    snprintf(closed, sizeof closed, "http://127.0.0.1:%d", ntohs(own.sin_port));
+    snprintf(url, URL_BYTES, "http://127.0.0.1:%d", ntohs(own.sin_port));
+    return fd;
+}
+
+static void a_login_that_reached_no_server_does_not_delay_the_next(void **state)
+{
+    struct bench *bench = *state;
+    char closed[URL_BYTES];
+    const char *address = closed;
+    int fd = closed_port(closed);
+
     assert_false(etcd_client_authenticate(&bench->client, &address, 1, LONG_MS));
     close(fd);
+    assert_non_null(strstr(bench->client.login.problem, "connect"));
     assert_int_equal(poll_etcd(bench, LONG_MS)->state, ENDPOINT_SERVING);
     assert_int_equal(bench->view.access, REASON_UNKNOWN);
+}
+
+/* The target of a migration lists its own pods, which do not run yet. */
+static void a_closed_port_does_not_fail_a_login_that_is_under_way(void **state)
+{
+    static atomic_int may_log_in;
+    struct bench *bench = *state;
+    char closed[URL_BYTES];
+    const char *addresses[] = {closed, bench->etcd.server.url};
+    int fd = closed_port(closed);
+
+    bench->etcd.login_awaits = &may_log_in;
+    FAKE_AWAIT(!etcd_client_authenticate(&bench->client, addresses, 2, 0) && bench->etcd.logins == 1);
+    close(fd);
+    may_log_in = 1;
+    assert_string_equal(bench->client.login.problem, "");
+}
+
+static void a_closed_port_does_not_hide_the_error_of_a_member(void **state)
+{
+    struct bench *bench = *state;
+    char closed[URL_BYTES];
+    const char *addresses[] = {bench->etcd.server.url, closed};
+    int fd = closed_port(closed);
+
+    bench->etcd.has_no_quorum = true;
+    assert_false(etcd_client_authenticate(&bench->client, addresses, 2, LONG_MS));
+    close(fd);
+    assert_non_null(strstr(bench->client.login.problem, "etcdserver: "));
 }
 
 int main(void)
@@ -618,6 +656,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_unresponsive_endpoint_is_not_waited_for_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_write_is_never_sent_twice, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_login_that_reached_no_server_does_not_delay_the_next, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_closed_port_does_not_fail_a_login_that_is_under_way, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_closed_port_does_not_hide_the_error_of_a_member, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
