@@ -13,7 +13,7 @@
 #include "usher/util/certificate.h"
 #include "usher/volume/volume_probe.h"
 
-enum { REQUEST_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200 };
+enum { REQUEST_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200, LOGIN_POLL_MS = 500 };
 
 /* --- The local etcd --- */
 /* Reads the flags of the running etcd; --etcd-flags overrides them. */
@@ -374,16 +374,27 @@ static void measure_volumes(struct preflight *preflight, bool is_helper_pod, str
     }
 }
 
+/* A poll does not wait for a slow login, and the checks would take it for a rejected one. */
+static void observe_logged_in(struct preflight *preflight, struct deadline end)
+{
+    struct usher *usher = &preflight->admin.usher;
+
+    do {
+        observe_join(usher);
+        preflight->facts.decision = join_decide(&usher->facts);
+        if (usher->facts.etcd_runs_here == TRI_YES) /* observe_join() did not poll the cluster */
+            poll_all_endpoints(preflight, true);
+    } while (usher->view.login_is_pending && !admin_is_interrupted(&preflight->admin) && !deadline_is_over(end) &&
+             !admin_sleep(&preflight->admin, LOGIN_POLL_MS, end));
+}
+
 static void collect_facts(struct preflight *preflight, struct deadline end)
 {
     struct usher *usher = &preflight->admin.usher;
     bool is_helper_pod = is_on_another_volume(usher->world);
 
     read_local_flags(preflight);
-    observe_join(usher);
-    preflight->facts.decision = join_decide(&usher->facts);
-    if (usher->facts.etcd_runs_here == TRI_YES) /* observe_join() did not poll the cluster */
-        poll_all_endpoints(preflight, true);
+    observe_logged_in(preflight, end);
     if (usher->view.live == LIVE_REACHABLE)
         poll_all_endpoints(preflight, false);
     survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &preflight->facts.health);

@@ -13,6 +13,7 @@ from bed.kube_api import is_open
 from bed.network import is_possible
 from bed.process import wait_until
 from bed.waits import leader_of
+from test_preflight import preflight, stops
 from test_tls_and_auth import secret  # noqa: F401
 
 
@@ -148,3 +149,4 @@ def test_a_step_waits_for_a_slow_login(bed, secret):  # noqa: F811
     east = bed.pod("etcd-0", "east", join=[west], bootstrap="never")
     east.env_extra = {"USHER_USER": "root", "USHER_PASSWORD_FILE": str(secret)}
     wait_until(lambda: next_step(east, "source=1:1:agent", "target=0:1:agent", "prepared").startswith("scale-target"), "the next step", 90)
+    wait_until(lambda: not stops(preflight(east)), "preflight accepts the slow login", 90)

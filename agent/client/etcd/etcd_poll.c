@@ -621,6 +621,7 @@ static void classify_access(struct poll_state *poll)
             view->access = endpoint->access;
     }
     view->awaits_login = view->access == REASON_ACCESS_LOGIN && !poll->client->login.has_bad_credentials;
+    view->login_is_pending = view->awaits_login && poll->client->login.batch != NULL;
 }
 
 static void remember_voters(const struct poll_state *poll)

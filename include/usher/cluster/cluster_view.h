@@ -69,6 +69,7 @@ struct cluster_view {
      * REASON_UNKNOWN if no obstacle was seen. With LIVE_REACHABLE it means read-only access, so a leave would fail. */
     enum reason access;
     bool awaits_login; /* `access` is REASON_ACCESS_LOGIN for lack of a token, but etcd has not rejected the password */
+    bool login_is_pending; /* `awaits_login`, and a login is still in progress; it has a deadline of its own */
     size_t endpoint_count;
     struct endpoint_view endpoints[ENDPOINTS_MAX];
 };

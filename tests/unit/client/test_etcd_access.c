@@ -352,6 +352,7 @@ static void a_slow_login_succeeds_without_delaying_polls(void **state)
         assert_int_equal(poll_etcd(bench, POLL_MS)->state, ENDPOINT_REFUSES);
         assert_true(bench->view.endpoints[0].has_quorum);
         assert_int_equal(bench->view.access, REASON_ACCESS_LOGIN);
+        assert_true(bench->view.login_is_pending);
         fake_clock_advance(POLL_MS);
     }
     may_log_in = 1;
