@@ -173,10 +173,14 @@ class Pod:
         finally:
             connection.close()
 
+    def restart_if_undecided(self):
+        """As the kubelet would, if etcd has exited because the new cluster had no version yet."""
+        if self.etcd is not None and not self.etcd.is_running and UNDECIDED in self.etcd.tail():
+            self.start_etcd()
+
     def wait_ready(self, limit=90):
         def is_ready():
-            if self.etcd is not None and not self.etcd.is_running and UNDECIDED in self.etcd.tail():
-                self.start_etcd()
+            self.restart_if_undecided()
             return self.probe()[0] == 200
         wait_until(is_ready, lambda: f"{self.name} ready: {self.probe('/readyz?verbose')}", limit)
         return self

@@ -115,12 +115,15 @@ class KubeApi:
     # -- what happens to pods --
     def start_pod(self, pod, **sidecar_env):
         """init knows nothing of this API: it would ask for a mounted volume."""
+        def is_listening():
+            pod.restart_if_undecided()
+            return is_open(pod.ip)
         pod.env_extra = {}
         pod.new_life()
         result = pod.init()
         assert result.returncode == 0, result.stderr
         pod.start_etcd()
-        wait_until(lambda: is_open(pod.ip), f"{pod.name}'s etcd listens")
+        wait_until(is_listening, f"{pod.name}'s etcd listens")
         pod.env_extra = {**self.env, **sidecar_env}
         pod.start_sidecar()
         return pod
