@@ -156,6 +156,12 @@ class Port(threading.Thread):
                 for pair in ((inner, outer), (outer, inner)):
                     threading.Thread(target=self.pump, args=pair, daemon=True).start()
 
+    def close(self):
+        """Without the shutdown, the thread in accept() keeps the port, which a later test may need."""
+        self.server.shutdown(socket.SHUT_RDWR)
+        self.join()
+        self.server.close()
+
     @staticmethod
     def pump(source, target):
         with contextlib.suppress(OSError):
@@ -184,7 +190,7 @@ def test_ports_that_take_every_connection(bed):
     for pod in pods:
         pod.kill()
     for port in ports:
-        port.server.close()
+        port.close()
 
 
 def test_our_own_word_through_a_balancer(bed):
@@ -200,7 +206,7 @@ def test_our_own_word_through_a_balancer(bed):
     assert '"reason":"found"' not in log.read_text()
     pod.kill()
     for port in ports:
-        port.server.close()
+        port.close()
 
 
 @pytest.mark.parametrize("record", ["written", "locked"])
