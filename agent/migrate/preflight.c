@@ -13,7 +13,8 @@
 #include "usher/util/certificate.h"
 #include "usher/volume/volume_probe.h"
 
-enum { REQUEST_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200, LOGIN_POLL_MS = 500 };
+enum { REQUEST_MS = 3000, ROUND_TRIP_MS = 2000, ROUND_TRIPS = 7, CALLERS_EVERY_MS = 200 };
+enum { LOGIN_POLL_MS = 500, LOGINS_MS = 60 * 1000 }; /* one login ends sooner, but another may follow it */
 
 /* --- The local etcd --- */
 /* Reads the flags of the running etcd; --etcd-flags overrides them. */
@@ -378,14 +379,15 @@ static void measure_volumes(struct preflight *preflight, bool is_helper_pod, str
 static void observe_logged_in(struct preflight *preflight, struct deadline end)
 {
     struct usher *usher = &preflight->admin.usher;
+    const struct deadline by = deadline_earlier(end, deadline_in_ms(LOGINS_MS));
 
     do {
         observe_join(usher);
         preflight->facts.decision = join_decide(&usher->facts);
         if (usher->facts.etcd_runs_here == TRI_YES) /* observe_join() did not poll the cluster */
             poll_all_endpoints(preflight, true);
-    } while (usher->view.login_is_pending && !admin_is_interrupted(&preflight->admin) && !deadline_is_over(end) &&
-             !admin_sleep(&preflight->admin, LOGIN_POLL_MS, end));
+    } while (usher->view.login_is_pending && !admin_is_interrupted(&preflight->admin) && !deadline_is_over(by) &&
+             !admin_sleep(&preflight->admin, LOGIN_POLL_MS, by));
 }
 
 static void collect_facts(struct preflight *preflight, struct deadline end)
