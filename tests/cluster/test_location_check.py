@@ -1,5 +1,6 @@
 """What `status` says about the backup is true of the location, or is marked as unverified."""
 import json
+import re
 import subprocess
 import time
 import urllib.request
@@ -74,7 +75,9 @@ def test_write_only_credentials_leave_the_location_unverified(bed, s3):  # noqa:
     pod, = start(bed, secure_pods(bed, s3, 1))
     problem = wait_until(lambda: status_of(pod)["location"]["problem"], "a listing has failed")
     assert "AccessDenied" in problem and status_of(pod)["location"]["state"] == "unverified"
-    assert "unverified: " in page_of(pod) and not json.loads(pod.probe("/status?own")[1])["warnings"]
+    assert "unverified: " in page_of(pod)
+    warnings = json.loads(pod.probe("/status?own")[1])["warnings"]
+    assert all(re.match(r"etcd 3[\d.]+ \(", warning) for warning in warnings), "the only warnings are about known bugs of this etcd version"
     assert len(snapshots(s3)) <= 2  # the second is for `auth enable`
 
 
