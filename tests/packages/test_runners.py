@@ -92,6 +92,13 @@ def test_a_c_test_is_never_retried(tmp_path):
     assert run(ROOT / "tests/run-cmocka", "unit", program)[1][-2:] == [f"failed: {program} it", "unit: 0 passed, 1 failed"]
 
 
+def test_the_summary_shows_both_ends_of_a_long_error(tmp_path):
+    _, lines = run_test(tmp_path, "raise RuntimeError('first\\n' + 'middle\\n' * 1000 + 'last')")
+    (tmp_path / "log").write_text("\n".join(lines))
+    cause, = [line for line in run(ROOT / "tests/summary", 1, 1, tmp_path / "log")[1] if line.startswith("cause: ")]
+    assert "::test_it: RuntimeError: first middle" in cause and cause.endswith("middle last") and len(cause) < 1000
+
+
 def test_the_summary_repeats_samples_and_retries(tmp_path):
     (tmp_path / "a").write_text("noise\nretried: one\nsample: a third\n")
     (tmp_path / "b").write_text("retried: one\nretried: two\nMISSED a.c:1\n")

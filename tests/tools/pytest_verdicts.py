@@ -14,6 +14,7 @@ from bed.process import WaitExpired  # noqa: E402
 # The only skip that no preparation of the machine could avoid: the test does not apply to this processor.
 NOT_APPLICABLE = "the limit depends on"
 IS_STRICT = os.environ.get("USHER_STRICT") == "1"
+CAUSE_END = 450  # characters
 
 
 def is_expired_wait(error):
@@ -42,7 +43,14 @@ def pytest_runtest_makereport(item, call):
         fail_if_avoidable(report)
 
 
+def cause_of(report):
+    """The error in one line. A long one loses its middle, because a failed command prints its own error last."""
+    text = " ".join(line[1:].strip() for line in report.longreprtext.splitlines() if line.startswith("E "))
+    return text if len(text) <= 2 * CAUSE_END else f"{text[:CAUSE_END]} [...] {text[-CAUSE_END:]}"
+
+
 def pytest_terminal_summary(terminalreporter):
     for report in [*terminalreporter.stats.get("failed", []), *terminalreporter.stats.get("error", [])]:
         verdict = "expired" if getattr(report, "is_expired_wait", False) else "failed"
         terminalreporter.write_line(f"{verdict}: {report.nodeid}")
+        terminalreporter.write_line(f"cause: {report.nodeid}: {cause_of(report)}")
