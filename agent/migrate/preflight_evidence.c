@@ -100,6 +100,16 @@ static void add_callers(const struct preflight *preflight, struct message *out)
                                                         : "this can only be tested from the source");
 }
 
+static void add_expiry(int64_t left_s, struct message *out)
+{
+    enum { HOUR = 3600, DAY = 24 * HOUR };
+
+    if (left_s / DAY < 2)
+        message_seen(out, " (expires in %" PRId64 " h)", left_s / HOUR);
+    else
+        message_seen(out, " (expires in %" PRId64 " days)", left_s / DAY);
+}
+
 static void add_certificates(const struct preflight_facts *facts, uint32_t files, struct message *out)
 {
     static const enum etcd_flag flags[CERTIFICATES] = {FLAG_PEER_CERTIFICATE, FLAG_SERVER_CERTIFICATE};
@@ -114,7 +124,7 @@ static void add_certificates(const struct preflight_facts *facts, uint32_t files
         if (one->state == CERTIFICATE_UNREADABLE)
             message_seen(out, ": %s", one->problem);
         else if (certificate_is_valid_now(&one->times, "it", dates))
-            message_seen(out, " (expires in %" PRId64 " days)", one->left_s / (24 * 3600));
+            add_expiry(one->left_s, out);
         else
             message_seen(out, " (%s)", dates);
         if (one->holds_host == TRI_NO && urls[i]->count > 0)

@@ -200,7 +200,8 @@ def test_certificates(bed):
     found = preflight(east)
     assert not stops(found) and "certificates-not-told" in found, found
     found = found_with(ours, server)
-    assert not stops(found) and "certificate-ends-soon" in found, found  # the test's hold for two days
+    assert not stops(found) and "certificate-ends-soon" in found, found
+    assert "(expires in 47 h)" in found["certificate-ends-soon"]["seen"]  # the test's certificates are valid for two days
     for missing in ("cert", "key"):
         found = found_with(ours, {**server, missing: bed.folder / "not-mounted"})
         assert not stops(found) and "not-mounted" in found["certificate-unreadable"]["seen"] and "peer-port-silent" not in found, found
