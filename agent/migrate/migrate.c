@@ -165,7 +165,8 @@ static void find_dead(const struct admin_command *admin, struct migrate_facts *f
             facts->dead[facts->dead_count++] = list->members[i].id;
 }
 
-/* Each step runs in a new process. If one gave up on a slow login, the next would have to start that login again. */
+/* Each step runs in a new process. If one gave up on a slow login, the next would have to start that login again.
+ * The wait is limited because installed plugins kill a step after 30 s. */
 static void poll_logged_in(struct admin_command *admin)
 {
     const struct deadline by = deadline_in_ms(LOGIN_WAIT_MS);
