@@ -150,7 +150,8 @@ def test_a_running_cluster_switches_by_a_rolling_restart(bed):
     pods = production_pods(bed, 3, [])
     start_with_auth(pods)
     with GoClient(pods) as go:
-        assert go.ask("watch") == "ok"
+        # A member refuses a simple token until it has applied the login, and the client repeats only its other requests.
+        wait_until(lambda: go.ask("watch") == "ok", "a watch is accepted")
         with go.writing("switch of one member"):
             restart_in_turn(pods[2:], [jwt_flag(bed)])
         print("FIGURES new watches with mixed tokens:", [go.ask("new-watch") for _ in range(6)])
