@@ -79,7 +79,7 @@ def test_a_rollout_during_an_outage_replaces_all_pods_and_loses_no_write(release
     members, uids, writer = release.ids(), set(release.uids().values()), release.write()
     assert_writes_continue(writer)
     for pod in ("etcd-0", "etcd-1"):
-        release.signal(pod, "etcd", "SIGSTOP")
+        release.signal(pod, "etcd", "SIGSTOP", to_all=True)  # the first process is the launcher
     release.lab.wait(lambda: not release.ready(), "no pod is ready")
 
     release.kubectl("rollout", "restart", "statefulset/etcd")
