@@ -10,6 +10,7 @@
 
 #include "bolt_bench.h"
 #include "fake_world.h"
+#include "member/join/observe_needs.h"
 #include "scratch.h"
 #include "usher/launcher/trial_protocol.h"
 #include "usher/member/join/observe.h"
@@ -247,6 +248,25 @@ static void each_known_agent_is_queried_once(void **state)
     assert_false(asked.volumes[0].has_agent);
 }
 
+static void report_revisions(void *self, const char *const *urls, size_t count, struct deadline deadline,
+                             struct volume_report *out)
+{
+    (void)self, (void)urls, (void)deadline;
+    assert_true(count >= 3);
+    out[0] = (struct volume_report){.cluster = {FAKE_CLUSTER}, .data.revision = 70};
+    out[1] = (struct volume_report){.cluster = {RESTORED}, .data.revision = 900};
+    out[2] = (struct volume_report){.cluster = {FAKE_CLUSTER}, .data.revision = 50};
+}
+
+static void the_lost_revision_is_the_highest_of_the_replaced_cluster(void **state)
+{
+    (void)state;
+    fake.world.agents.read_volumes = report_revisions;
+    usher.record.restore.replaces.value = FAKE_CLUSTER;
+    observe_lost_revision(&usher);
+    assert_int_equal(facts->lost_revision, 70);
+}
+
 /* Our own pod is terminating too, according to this API. */
 static void read_pod(void *self, const char *name, struct deadline deadline, struct pod_facts *out,
                      struct usher_error *err)
@@ -290,6 +310,7 @@ int main(void)
         TEST(an_unreadable_record_is_qualified_by_the_cluster_and_the_error),
         TEST(a_cluster_that_differs_from_the_record_may_be_its_successor),
         TEST(each_known_agent_is_queried_once),
+        TEST(the_lost_revision_is_the_highest_of_the_replaced_cluster),
         TEST(any_other_terminating_pod_delays_a_permitted_restore),
     };
     return cmocka_run_group_tests_name("observe_restore", tests, NULL, NULL);

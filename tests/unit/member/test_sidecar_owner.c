@@ -136,6 +136,47 @@ static void a_copied_volume_remembers_the_refusal(void **state)
     assert_string_equal(stored.pod_namespace, "test");
 }
 
+static enum ownership verdict_with_volume_from(const char *pod_namespace)
+{
+    struct state_file stored = {.slot = "etcd-0"};
+    struct usher_error err = {0};
+
+    snprintf(stored.pod_namespace, sizeof stored.pod_namespace, "%s", pod_namespace);
+    assert_true(state_file_write(fake.settings.data_dir, &stored, &err));
+    sidecar.usher.record = (struct set_record){0};
+    store_owner("");
+    return sidecar.usher.record.ownership.verdict;
+}
+
+/* Older agents name no owner in the record, and no namespace on the volume. */
+static void data_from_another_namespace_does_not_show_that_a_record_is_ours(void **state)
+{
+    (void)state;
+    snprintf(fake.settings.pod_namespace, NAME_BYTES, "prod");
+    scratch_lay_member(fake.settings.data_dir);
+    observe_disk(&sidecar.usher);
+    fake.record.cluster = sidecar.usher.facts.wal.cluster;
+    fake.record.slot_count = 1;
+    fake.record.slots[0].id = sidecar.usher.facts.wal.member;
+    assert_int_equal(verdict_with_volume_from("prod"), OWNERSHIP_PRESUMED);
+    assert_int_equal(verdict_with_volume_from(""), OWNERSHIP_PRESUMED);
+    assert_int_equal(verdict_with_volume_from("test"), OWNERSHIP_UNPROVEN);
+    assert_int_equal(sidecar.usher.observed.record_problem.exit, USHER_EXIT_REFUSED);
+    assert_string_not_equal(sidecar.usher.observed.record_problem.text, "");
+}
+
+static void a_discarded_record_keeps_only_its_owner(void **state)
+{
+    const struct set_record *record = &sidecar.usher.record;
+
+    (void)state;
+    store_owner("prod/cm1");
+    assert_true(cluster_id_is_known(record->cluster));
+    observe_discard_record(&sidecar.usher);
+    assert_false(cluster_id_is_known(record->cluster));
+    assert_int_equal(record->ownership.verdict, OWNERSHIP_OURS);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -146,6 +187,8 @@ int main(void)
         TEST(a_running_member_warns_once_stays_and_recovers),
         TEST(a_copied_volume_remembers_the_refusal),
         TEST(a_new_stateful_set_uid_reaches_the_record),
+        TEST(data_from_another_namespace_does_not_show_that_a_record_is_ours),
+        TEST(a_discarded_record_keeps_only_its_owner),
     };
     return cmocka_run_group_tests_name("sidecar_owner", tests, NULL, NULL);
 }
