@@ -14,7 +14,7 @@ from bed.process import WaitExpired  # noqa: E402
 # The only skip that no preparation of the machine could avoid: the test does not apply to this processor.
 NOT_APPLICABLE = "the limit depends on"
 IS_STRICT = os.environ.get("USHER_STRICT") == "1"
-CAUSE_END = 450  # characters
+CAUSE_END = 450  # characters kept at each end of a long error
 
 
 def is_expired_wait(error):
