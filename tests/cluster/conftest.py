@@ -8,6 +8,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).parent))
 from bed import Bed  # noqa: E402
+from bed.hosts import Hosts  # noqa: E402
 from bed.network import Network  # noqa: E402
 from bed.process import IS_SAMPLE  # noqa: E402
 from bed.selection import pytest_configure, pytest_generate_tests, scenario_of  # noqa: E402, F401
@@ -70,3 +71,10 @@ def network(bed):
     for pod in bed.pods:
         pod.kill()
     network.close()
+
+
+@pytest.fixture
+def hosts(bed, network):
+    hosts = Hosts(bed, network)
+    yield hosts
+    hosts.close()

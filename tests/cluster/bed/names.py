@@ -44,10 +44,16 @@ class Names(threading.Thread):
             header = packet[:2] + struct.pack("!HHHHH", 0x8580 | code, 1, len(answers), 0, 0)
             self.socket.sendto(header + packet[12:question_end] + b"".join(answers), sender)
 
+    def addresses_of(self, name):
+        """A key such as "*.example.test" is a wildcard record. The most specific record applies."""
+        labels = name.split(".")
+        keys = [name, *(".".join(["*", *labels[start:]]) for start in range(1, len(labels)))]
+        return next((found for found in map(self.hosts.get, keys) if found is not None), None)
+
     def answers(self, name, kind):
         if name in self.failing:
             return [], SERVER_FAILS
-        hosts, services = self.hosts.get(name), self.services.get(name)
+        hosts, services = self.addresses_of(name), self.services.get(name)
         if hosts is None and services is None:
             return [], NO_SUCH_NAME
         found = []
