@@ -30,6 +30,7 @@ struct connection_entry { /* one connection */
 struct cached_response {
     struct MHD_Response *response;
     uint64_t version;
+    unsigned status;
     uint32_t failed;
 };
 
@@ -120,22 +121,23 @@ static enum MHD_Result answer_probe(struct http_server *server, struct MHD_Conne
     struct health_facts health;
     uint64_t version = status_board_read_health(server->parts.board, &health);
     /* Read the clock after the status, so that none of its timestamps is in the future. */
-    uint32_t failed = probe_judge(&health, probe, monotonic_ms());
-    unsigned status = failed == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
+    int64_t now_ms = monotonic_ms();
+    unsigned status = probe_judge(&health, probe, now_ms) == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
     bool verbose = has_argument(connection, "verbose");
-    if (failed == 0 && !verbose)
+    if (status == MHD_HTTP_OK && !verbose)
         return MHD_queue_response(connection, status, server->ok);
+    uint32_t failed = probe_failed_checks(&health, probe, now_ms);
     struct cached_response *cached = &server->cached[probe][verbose];
-    if (!cached->response || cached->version != version || cached->failed != failed) {
+    if (!cached->response || cached->version != version || cached->failed != failed || cached->status != status) {
         struct bounded_text text = {.max_bytes = ANSWER_MAX_BYTES};
-        probe_text(&health, probe, failed, verbose, &text);
+        probe_text(&health, probe, now_ms, verbose, &text);
         struct MHD_Response *fresh = response_of(bounded_text_c(&text), text.length_bytes, CONTENT_TEXT);
         bounded_text_done(&text);
         if (!fresh)
             return MHD_NO;
         if (cached->response)
             MHD_destroy_response(cached->response);
-        *cached = (struct cached_response){.response = fresh, .version = version, .failed = failed};
+        *cached = (struct cached_response){.response = fresh, .version = version, .failed = failed, .status = status};
     }
     return MHD_queue_response(connection, status, cached->response);
 }

@@ -101,6 +101,16 @@ static bool passes(struct health_verdict verdict, enum probe probe)
     return false;
 }
 
+uint32_t probe_failed_checks(const struct health_facts *health, enum probe probe, int64_t now_ms)
+{
+    assert(probe > PROBE_UNKNOWN && probe < PROBES);
+    uint32_t failed = 0;
+    for (unsigned i = 0; i < PARTS_MAX && probe_parts[probe][i] != PART_UNKNOWN; i++)
+        if (!passes(judge_part(health, probe_parts[probe][i], now_ms), probe))
+            failed |= UINT32_C(1) << i;
+    return failed;
+}
+
 uint32_t probe_judge(const struct health_facts *health, enum probe probe, int64_t now_ms)
 {
     assert(probe > PROBE_UNKNOWN && probe < PROBES);
@@ -108,10 +118,7 @@ uint32_t probe_judge(const struct health_facts *health, enum probe probe, int64_
     facts.now_ms = now_ms;
     if (passes(health_judge(&facts), probe)) /* one evaluation suffices for nearly every request */
         return 0;
-    uint32_t failed = 0;
-    for (unsigned i = 0; i < PARTS_MAX && probe_parts[probe][i] != PART_UNKNOWN; i++)
-        if (!passes(judge_part(&facts, probe_parts[probe][i], now_ms), probe))
-            failed |= UINT32_C(1) << i;
+    uint32_t failed = probe_failed_checks(health, probe, now_ms);
     /* The probe fails even if no single check explains it. */
     return failed ? failed : UINT32_C(1) << PARTS_MAX;
 }
@@ -144,10 +151,13 @@ bool probe_part(const struct health_facts *health, enum probe probe, unsigned pa
     return true;
 }
 
-void probe_text(const struct health_facts *health, enum probe probe, uint32_t failed_parts, bool is_verbose,
+void probe_text(const struct health_facts *health, enum probe probe, int64_t now_ms, bool is_verbose,
                 struct bounded_text *out_text)
 {
-    if (failed_parts == 0 && !is_verbose) {
+    bool has_passed = probe_judge(health, probe, now_ms) == 0;
+    uint32_t failed_parts = probe_failed_checks(health, probe, now_ms);
+
+    if (has_passed && !is_verbose) {
         (void)bounded_text_add_c(out_text, "ok\n");
         return;
     }
@@ -158,5 +168,5 @@ void probe_text(const struct health_facts *health, enum probe probe, uint32_t fa
         else
             (void)bounded_text_printf(out_text, "[+]%s ok\n", name);
     }
-    (void)bounded_text_printf(out_text, "%s check %s\n", probe_names[probe], failed_parts == 0 ? "passed" : "failed");
+    (void)bounded_text_printf(out_text, "%s check %s\n", probe_names[probe], has_passed ? "passed" : "failed");
 }

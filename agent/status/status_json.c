@@ -50,8 +50,9 @@ static json_t *count_of(uint64_t value) { return json_integer((json_int_t)value)
 
 static json_t *count_if(bool is_known, uint64_t value) { return is_known ? count_of(value) : json_null(); }
 
-static json_t *ready_checks(const struct published_status *published, uint32_t failed)
+static json_t *ready_checks(const struct published_status *published, int64_t now_ms)
 {
+    uint32_t failed = probe_failed_checks(&published->health, PROBE_READY, now_ms);
     json_t *checks = json_array();
     const char *name, *why;
 
@@ -68,15 +69,14 @@ static void put_health(json_t **root, const struct published_status *published, 
     struct health_facts facts = published->health;
     facts.now_ms = now_ms;
     struct health_verdict verdict = health_judge(&facts);
-    uint32_t unready = probe_judge(&published->health, PROBE_READY, now_ms);
     put(root, "live", json_boolean(probe_judge(&published->health, PROBE_LIVE, now_ms) == 0));
-    put(root, "ready", json_boolean(unready == 0));
+    put(root, "ready", json_boolean(verdict.is_ready));
     put(root, "startup_done", json_boolean(probe_judge(&published->health, PROBE_STARTUP, now_ms) == 0));
     put(root, "etcd_live", json_boolean(probe_judge(&published->health, PROBE_ETCD_LIVE, now_ms) == 0));
     put(root, "ready_reason", json_string(reason_name(verdict.ready_reason)));
     put(root, "ready_sentence", json_string(reason_sentence(verdict.ready_reason)));
     put(root, "ready_remedy", json_string(reason_remedy(verdict.ready_reason)));
-    put(root, "ready_checks", ready_checks(published, unready));
+    put(root, "ready_checks", ready_checks(published, now_ms));
 
     json_t *ages = json_object();
     put(&ages, "snapshot", seconds_since(published->published_at_ms, now_ms));

@@ -235,7 +235,9 @@ static void print_pod(const struct display *display, const json_t *status, bool 
     char name[CELL_BYTES];
 
     own_name(display, status, name);
-    if (is_ready)
+    if (json_text_is(status, "ready_reason", reason_name(REASON_PEERS_NOT_CREATED)))
+        summary_printf(sink, "this pod", TONE_BAD, "%s is %s", name, json_text_of(status, "ready_sentence"));
+    else if (is_ready)
         summary_printf(sink, "this pod", TONE_GOOD, "%s is ready", name);
     else
         summary_printf(sink, "this pod", TONE_BAD, "%s is not ready: %s", name, json_text_of(status, "ready_sentence"));

@@ -6,8 +6,12 @@
 
 enum probe { PROBE_UNKNOWN = 0, PROBE_LIVE, PROBE_READY, PROBE_STARTUP, PROBE_ETCD_LIVE, PROBES };
 
-/* Evaluates a probe. Returns a bit mask in which bit n is set if check n failed, so 0 means success, and results are
- * cheap to compare. Each check is evaluated by health_judge(), with all other facts set to healthy. */
+/* Returns a bit mask in which bit n is set if check n fails. Each check is evaluated by health_judge(), with all other
+ * facts set to healthy. A check can fail while its probe passes: with OrderedReady, a pod may be ready without a
+ * quorum. */
+uint32_t probe_failed_checks(const struct health_facts *health, enum probe probe, int64_t now_ms);
+
+/* Evaluates a probe. Returns 0 if it passes, and otherwise a mask that includes probe_failed_checks(). */
 uint32_t probe_judge(const struct health_facts *health, enum probe probe, int64_t now_ms);
 
 /* Gets the name and failure message of check number `part`, which are constants. False past the last. */
@@ -16,5 +20,5 @@ bool probe_part(const struct health_facts *health, enum probe probe, unsigned pa
 
 /* Formats the result as Kubernetes does: "ok\n" on success unless verbose. Otherwise one line per check, "[+]name ok"
  * or "[-]name failed: why", followed by "readyz check passed" or "readyz check failed". */
-void probe_text(const struct health_facts *health, enum probe probe, uint32_t failed_parts, bool is_verbose,
+void probe_text(const struct health_facts *health, enum probe probe, int64_t now_ms, bool is_verbose,
                 struct bounded_text *out_text);

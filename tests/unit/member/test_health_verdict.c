@@ -129,10 +129,13 @@ static void each_row_has_the_expected_verdict(void **state)
 
 static void detects_that_too_few_pods_exist_for_a_quorum(void **state)
 {
-    const struct stateful_set_facts set = {.answer = API_FOUND, .uid = "s", .replicas = 3, .created = 1};
-    struct stateful_set_facts changed;
+    const struct stateful_set_facts set = {
+        .answer = API_FOUND, .uid = "s", .replicas = 3, .created = 1, .is_ordered = true};
+    struct stateful_set_facts changed = set;
 
     (void)state;
+    changed.is_ordered = false;
+    assert_false(health_peers_are_not_created(&changed, "s", 3, 0));
     assert_true(health_peers_are_not_created(&set, "s", 3, 0));
     assert_false(health_peers_are_not_created(&set, "s", 1, 0)); /* the existing pod is a quorum */
     assert_false(health_peers_are_not_created(&set, "s", 0, 0)); /* no voters are known */

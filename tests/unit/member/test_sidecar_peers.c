@@ -178,6 +178,7 @@ static void a_possible_voter_is_awaited(void **state)
 static void pods_blocked_by_our_readiness_are_reported(void **state)
 {
     (void)state;
+    fake.set.is_ordered = true;
     fake.set.replicas = 3;
     run_for(1);
     assert_true(sidecar.report.peers_are_not_created);
@@ -207,6 +208,7 @@ static void only_the_pods_of_voters_count_as_peers(void **state)
 
     (void)state;
     fake.set.replicas = 3;
+    fake.set.is_ordered = true;
     fake.set.created = 2;
     fake.world.kube.read_pod = read_pod;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

@@ -76,10 +76,21 @@ static void assert_text(const struct published_status *published, enum probe pro
 {
     struct bounded_text text;
     bounded_text_init(&text, 8192);
-    probe_text(&published->health, probe, probe_judge(&published->health, probe, now_ms), is_verbose, &text);
+    probe_text(&published->health, probe, now_ms, is_verbose, &text);
     if (!strstr(bounded_text_c(&text), expected))
         fail_msg("expected '%s' in:\n%s", expected, bounded_text_c(&text));
     bounded_text_done(&text);
+}
+
+static void readiness_without_a_quorum_does_not_pass_the_quorum_check(void **state)
+{
+    (void)state;
+    struct published_status published;
+    fill_healthy(&published, 1000);
+    published.health.was_voter = published.health.peers_are_not_created = true;
+    published.health.peers_seen_missing_at_ms = 6000;
+    assert_text(&published, PROBE_READY, 7000, true, "readyz check passed");
+    assert_text(&published, PROBE_READY, 7000, true, "[-]quorum-read failed: ");
 }
 
 static void probes_fail_when_the_status_is_stale(void **state)
@@ -193,6 +204,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(listen_addresses_are_parsed),
+        cmocka_unit_test(readiness_without_a_quorum_does_not_pass_the_quorum_check),
         cmocka_unit_test(probes_fail_when_the_status_is_stale),
         cmocka_unit_test(each_check_fails_independently),
         cmocka_unit_test(concurrent_callers_share_one_evaluation),

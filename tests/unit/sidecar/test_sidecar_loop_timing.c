@@ -96,6 +96,7 @@ static void get_ready(void)
 static void readiness_with_uncreated_peers_holds_between_iterations(void **state)
 {
     (void)state;
+    fake.set.is_ordered = true;
     fake.etcd_hangs = fake.others_are_silent = true;
     fake.set.created = 1;
     fake.view.live = LIVE_NO_QUORUM;
@@ -119,6 +120,7 @@ static void readiness_with_uncreated_peers_holds_between_iterations(void **state
 static void pods_that_are_not_voters_do_not_count_as_created_peers(void **state)
 {
     (void)state;
+    fake.set.is_ordered = true;
     fake.set.created = 2;
     fake.view.live = LIVE_NO_QUORUM;
     fake.view.endpoints[0].state = ENDPOINT_NO_QUORUM;

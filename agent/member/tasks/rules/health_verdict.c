@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "usher/cluster/quorum.h"
+#include "usher/cluster/stateful_set.h"
 
 /* An unknown time, or one from the future (a caller's mistake), is not fresh. */
 static bool is_fresh(int64_t now_ms, int64_t at_ms, int64_t within_ms)
@@ -15,12 +16,12 @@ bool health_peers_are_not_created(const struct stateful_set_facts *set, const ch
 {
     size_t with_pod = voters_without_pod < remembered_voters ? remembered_voters - voters_without_pod : 0;
 
-    if (set->answer != API_FOUND || set->is_deleted || our_set_uid[0] == '\0' || strcmp(set->uid, our_set_uid) != 0 ||
-        set->created < 0 || remembered_voters == 0)
+    if (!stateful_set_waits_for_us(set) || our_set_uid[0] == '\0' || strcmp(set->uid, our_set_uid) != 0 ||
+        remembered_voters == 0)
         return false;
     if ((uint64_t)set->created < with_pod)
         with_pod = (size_t)set->created;
-    return set->created < set->replicas && with_pod < quorum_size(remembered_voters);
+    return with_pod < quorum_size(remembered_voters);
 }
 
 enum reason health_held_for(const struct hold_facts *facts)

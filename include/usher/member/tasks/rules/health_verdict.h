@@ -65,10 +65,11 @@ struct health_verdict {
     enum reason ready_reason; /* why the pod is not ready; otherwise REASON_READY */
 };
 
-/* True if our StatefulSet has created fewer pods than it wants, and too few for a quorum of the remembered voters.
- * `voters_without_pod` counts those voters for which the API reports no pod; pods that are not voters yet do not count.
- * Only in this case may a former voter be ready without a quorum, so that the controller creates the next pod
- * (docs/design.md, HTTP). A rollout with broken certificates has all its pods, and so stops at the first. */
+/* True if our StatefulSet is OrderedReady, and has created fewer pods than it wants: too few for a quorum of the
+ * remembered voters. `voters_without_pod` counts those voters for which the API reports no pod; pods that are not
+ * voters yet do not count. Only in this case may a former voter be ready without a quorum, so that the controller
+ * creates the next pod (docs/design.md, HTTP). A rollout with broken certificates has all its pods, and so stops at the
+ * first. */
 bool health_peers_are_not_created(const struct stateful_set_facts *set, const char *our_set_uid,
                                   size_t remembered_voters, size_t voters_without_pod);
 
