@@ -110,12 +110,22 @@ allowed_events() {
             if (!sub(/-[0-9]+$/, "", name)) return 0
             return kind == "Pod" ? name == set : kind == "PersistentVolumeClaim" && substr(name, length(name) - length(set)) == "-" set
         }
+        function start_of(text) { return match(text, /[^A-Za-z0-9 .,-]/) ? substr(text, 1, RSTART - 1) " [withheld]" : text }
+        # Why the controller cannot create a pod or a claim. A webhook, a policy or a validation error can quote the values of the pod.
+        function rejection(text,   kept) {
+            if (!match(text, /^[A-Za-z0-9 .-]+ failed error: ([A-Za-z]+ "[a-z0-9.-]+" is (forbidden|invalid): |Internal error occurred: )?/)) return start_of(text)
+            kept = substr(text, 1, RLENGTH); text = substr(text, RLENGTH + 1)
+            if (text ~ /^((exceeded|failed) quota: |violates PodSecurity |error looking up service account )/) return kept text
+            if (match(text, /^(admission webhook "[a-z0-9.-]+" denied the request|failed calling webhook "[a-z0-9.-]+"|ValidatingAdmissionPolicy \047[a-z0-9.-]+\047)/))
+                return kept substr(text, 1, RLENGTH) " [withheld]"
+            return kept start_of(text)
+        }
         function allowed(source, reason, text) {
             if (source == "etcd-usher") return text
             if (reason ~ /^(Scheduled|FailedScheduling|Pulling|Pulled|Created|Started|Killing|BackOff|SuccessfulCreate|SuccessfulDelete)$/) return text
             if (text ~ /^[A-Za-z]+ probe failed: HTTP probe failed with statuscode: [0-9]+$/) return text
             if (text ~ /^(Error|MountVolume.SetUp failed for volume "[a-z0-9-]+" ): (secret|configmap) "[a-z0-9.-]+" not found$/) return text
-            return match(text, /[^A-Za-z0-9 .,-]/) ? substr(text, 1, RSTART - 1) " [withheld]" : text
+            return reason ~ /^Failed(Create|Update|Delete)$/ ? rejection(text) : start_of(text)
         }
         { json[$1] = $2 }
         END {

@@ -87,6 +87,22 @@ def test_secrets_keys_and_values_are_withheld_and_the_rest_is_kept(user):
     assert not [call for call in user.calls if "secret" in call]
 
 
+def test_the_events_say_why_a_pod_cannot_be_created(user):
+    forbidden = 'pods "etcd-1" is forbidden: '
+    causes = {  # the part that is kept -> the rest
+        forbidden + "exceeded quota: compute, requested: pods=1, used: pods=1, limited: pods=1": "",
+        forbidden + 'violates PodSecurity "restricted:latest": runAsNonRoot != true': "",
+        forbidden + "no PriorityClass with name high was found": "",
+        forbidden + "ValidatingAdmissionPolicy 'images'": " with binding 'all' denied request: PLANTED",
+        'admission webhook "policy.example" denied the request': ": PLANTED exceeded quota: PLANTED",
+        'Internal error occurred: failed calling webhook "mesh.example"': ": PLANTED",
+        'Pod "etcd-1" is invalid: spec.containers': '[0].env[0].name: Invalid value: "PLANTED"'}
+    events = [event("FailedCreate", f"create Pod etcd-1 in StatefulSet etcd failed error: {kept}{rest}") for kept, rest in causes.items()]
+    (user.home / "events").write_text(json.dumps({"items": [each | {"involvedObject": {"kind": "StatefulSet", "name": "etcd"}} for each in events]}))
+    text = report(user, "*' get events '*) cat events ;;")[1]["events.txt"]
+    assert "PLANTED" not in text and not [cause for cause in causes if cause not in text], text
+
+
 def test_without_an_api_server_the_archive_has_the_errors(user):
     code, files = report(user, "*' get '*) echo 'connection refused' >&2; exit 1 ;;")
     assert code == 1 and "statefulset.txt: connection refused" in files["problems.txt"] and "cannot list the pods" in files["problems.txt"]
