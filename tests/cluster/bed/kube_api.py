@@ -64,6 +64,7 @@ class KubeApi:
         self.pods, self.uid = bed.pods if pods is None else pods, str(uuid.uuid4())
         self.is_gone, self.mood, self.grace_s, self.volume = False, lambda path: None, GRACE_S, {"persistentVolumeClaim": {"claimName": "data"}}
         self.namespace_is_terminating, self.policy, self.volumes = False, "Parallel", None
+        self.nodes = {}  # by the name of the pod; any other pod has a node of its own
         self.asked, self.events = [], []
         self.deletions, self.missing, self.replaced = {}, set(), set()  # by the UID of the pod, so that none applies to its next life
         self.ip, self.folder = ip or bed.address(200), bed.folder / f"service-account-{self.uid}"
@@ -172,7 +173,8 @@ class KubeApi:
         if pod is None:
             return None
         uid = f"after-{pod.uid}" if pod.uid in self.replaced else pod.uid
-        spec = {"nodeName": f"node-of-{name}", "terminationGracePeriodSeconds": self.grace_s, "volumes": [{"name": "data", **self.volume}],
+        spec = {"nodeName": self.nodes.get(name, f"node-of-{name}"), "terminationGracePeriodSeconds": self.grace_s,
+                "volumes": [{"name": "data", **self.volume}],
                 "containers": [{"name": "etcd", "volumeMounts": [{"name": "data", "mountPath": str(pod.data)}]}]}
         has_exited = pod.etcd is not None and not pod.etcd.is_running
         return pod_object(owner, {"name": name, "uid": uid, **self.deletions.get(uid, {})}, spec, waiting="CrashLoopBackOff" if has_exited else None)
