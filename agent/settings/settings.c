@@ -405,6 +405,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     struct settings_given given = {0};
 
     settings->uses_grace_period = true;
+    settings->ghost_after_is_default = true;
     settings->argument_count = argc;
     settings->arguments = argv;
     read_flags(command, argc, argv, values, settings, &problems);
@@ -415,6 +416,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
             continue;
         value = find_value(i, values, environment, source, &problems);
         settings->uses_grace_period &= value == NULL || !row_is(i, "leave-timeout");
+        settings->ghost_after_is_default &= value == NULL || !row_is(i, "ghost-after");
         /* In a pod, `restore` inherits the variable that was meant for the first bootstrap. */
         if (command == SETTINGS_FOR_RESTORE && row_is(i, "reset-root-password"))
             value = values[i];

@@ -109,7 +109,8 @@ static const struct flag_help {
               "Kubernetes, otherwise asked)"},
     {"leave-timeout",
      "time limit for leaving; unless it is set, a terminating pod uses the rest of its grace period, less 3s"},
-    {"ghost-after", "remove the dead member of a scaled-down pod after this time; needs the Kubernetes API"},
+    {"ghost-after", "remove the dead member of a scaled-down pod after this time; needs the Kubernetes API. Unless it "
+                    "is set, the wait applies only with --leave=asked or --leave=never"},
     {"janitor-after", "off | time after which the leader's agent removes any dead member, at least 1m"},
     {"min-voters", "minimum number of voters that --janitor-after leaves"},
     {"restart-hung-after", "off | time after which an etcd that does not respond is killed, to be restarted"},

@@ -153,11 +153,29 @@ static void parse_learner(const json_t *learner, struct learner_report *out)
 }
 
 /* An agent whose loop hangs keeps serving its last status. */
-static struct shipping_report parse_changes(const json_t *status)
+static bool is_status_fresh(const json_t *status)
 {
     enum { FRESH_S = 10 };
+
+    return number_of(json_object_get(status, "age_seconds"), "snapshot") < (double)FRESH_S;
+}
+
+static enum agent_activity parse_activity(const json_t *status)
+{
+    const json_t *leave = json_object_get(status, "leave");
+
+    if (!is_status_fresh(status) || !json_is_object(leave))
+        return AGENT_ACTIVITY_UNKNOWN;
+    if (json_is_true(json_object_get(leave, "is_leaving")) || json_is_true(json_object_get(leave, "is_stopping")) ||
+        json_is_true(json_object_get(leave, "pod_is_ending")))
+        return AGENT_LEAVING;
+    return AGENT_IDLE;
+}
+
+static struct shipping_report parse_changes(const json_t *status)
+{
     const json_t *snapshots = json_object_get(status, "snapshots"), *changes = json_object_get(snapshots, "changes");
-    bool is_fresh = number_of(json_object_get(status, "age_seconds"), "snapshot") < (double)FRESH_S;
+    bool is_fresh = is_status_fresh(status);
     const char *to = json_get_text(snapshots, "to");
     struct shipping_report report = {0};
 
@@ -180,6 +198,7 @@ static void parse_report(const json_t *status, struct agent_report *out)
     out->end.is_terminating = json_is_true(json_object_get(leave, "pod_is_ending"));
     (void)json_read_text(leave, "set_uid", out->end.set_uid, sizeof out->end.set_uid);
     out->end.ordinal = json_integer_value(json_object_get(leave, "ordinal"));
+    out->activity = parse_activity(status);
     out->wants_to_lead = json_is_true(json_object_get(status, "wants_to_lead"));
     out->disk = parse_disk(status);
     (void)json_read_text(status, "node", out->node, sizeof out->node);

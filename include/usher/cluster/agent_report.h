@@ -23,6 +23,12 @@ struct pod_termination {
     int64_t ordinal;
 };
 
+enum agent_activity {
+    AGENT_ACTIVITY_UNKNOWN = 0, /* it did not respond, or its loop hangs */
+    AGENT_IDLE,                 /* its loop runs, and nothing has asked it to leave or to stop */
+    AGENT_LEAVING,              /* it has a leave request or a stop signal, or knows that its pod is terminating */
+};
+
 enum disk_state { DISK_UNKNOWN = 0, DISK_OK, DISK_SLOW, DISK_STALLED };
 
 /* An agent's verdict on its member's disk (cluster/disk_verdict.h). Zeroed = not reported. */
@@ -74,6 +80,7 @@ struct agent_report {
     bool responded; /* with that member's ID. Only then are the following fields filled */
     struct cluster_id cluster;
     struct pod_termination end;
+    enum agent_activity activity;
     bool wants_to_lead; /* --leader-side=ours */
     struct disk_report disk;
     struct learner_report learner;

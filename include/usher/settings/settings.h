@@ -111,6 +111,7 @@ struct settings {
     bool promotes_orphans;          /* --promote-orphans=own, the default */
     int64_t orphan_after_ms;        /* default 30 s */
     int64_t ghost_after_ms;         /* default 5 min */
+    bool ghost_after_is_default;    /* --ghost-after is not set */
     int64_t janitor_after_ms;       /* 0 = off */
     int64_t restart_hung_after_ms;  /* 0 = off */
     unsigned min_voters;            /* default 3 */
