@@ -9,6 +9,7 @@
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/messages/message.h"
+#include "usher/member/tasks/persist_removal.h"
 #include "usher/util/bounded_text.h"
 
 enum { TRANSFER_MS = 10 * 1000, RETRY_MS = 500 };
@@ -115,6 +116,8 @@ bool admin_remove_member(struct admin_command *admin, struct member_id id)
     if (address == NULL)
         return false;
     world->destructive->remove(world->self, address, id, deadline_in_ms(WRITE_CALL_MS), &answer);
+    if (answer.outcome == CALL_OK || answer.refusal == REFUSAL_MEMBER_NOT_FOUND)
+        (void)removal_persist(world, address);
     /* Not found: an earlier call succeeded, but its response was lost. */
     return answer.refusal == REFUSAL_MEMBER_NOT_FOUND || admin_step_succeeded(admin, &answer);
 }

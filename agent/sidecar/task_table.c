@@ -15,6 +15,8 @@ const struct task_row task_table[] = {
     {&task_join, PHASE_ALWAYS, TASK_FOR_ANY_OWNER},
     /* alarms from the snapshot; must run before task_reconcile confirms the bootstrap */
     {&task_inherited_alarms, PHASE_ALWAYS, 0},
+    /* a voter was removed; must run before task_reconcile updates the voters in usher.json */
+    {&task_persist_removal, PHASE_ALWAYS, 0},
     /* updates the plan, usher.json and the set record; handles our removal */
     {&task_reconcile, PHASE_ALWAYS, 0},
 

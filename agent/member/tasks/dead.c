@@ -9,6 +9,7 @@
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/iteration.h"
+#include "usher/member/tasks/persist_removal.h"
 #include "usher/member/tasks/rules/member_owner.h"
 #include "usher/member/tasks/task.h"
 
@@ -113,6 +114,7 @@ static void remove_dead(struct dead_removal *removal, const struct dead_kind *ki
         }
         return;
     }
+    (void)removal_persist(world, usher->settings->local_endpoint);
     removal->watch = (struct dead_watch){0}; /* one removal at a time: the next member's timer starts now */
     report_removed(removal, kind, iteration, target, removal->name);
 }

@@ -12,6 +12,7 @@
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/grace.h"
+#include "usher/member/tasks/persist_removal.h"
 #include "usher/member/tasks/rules/leave_decision.h"
 #include "usher/member/tasks/task.h"
 #include "usher/util/log.h"
@@ -123,6 +124,7 @@ static void remove_ourselves(struct leaving *leaving, const struct iteration *it
         if (!apply_state_left(usher, iteration->cluster, iteration->id, &err))
             log_failure(LOG_LEVEL_ERROR, &err, "cannot mark the removed member's data as stale");
         kill_removed_etcd(iteration, leave);
+        (void)removal_persist(usher->world, address);
     } else if (answer.refusal == REFUSAL_UNHEALTHY_CLUSTER) {
         leaving->removal.has_awaited_turn = false; /* the members ahead were probably refused too, and are not stuck */
         report_step(leaving, iteration,
