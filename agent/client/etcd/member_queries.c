@@ -107,6 +107,7 @@ static void take_status(struct round *round, struct http_batch *batch, size_t in
     } else if (reply->outcome != HTTP_ANSWERED) {
         if (reply->rejection == HTTP_REJECTION_UNKNOWN && !reply->was_cut_short && !reply->is_inconclusive)
             query->responded = TRI_NO;
+        query->has_timed_out = query->responded == TRI_NO && reply->has_timed_out;
     } else if (reply->status == 200 && read_status(round, query, kind, reply)) {
         query->responded = TRI_YES;
         remember_linearizable_list(round->client, query->address, &query->status);

@@ -121,6 +121,7 @@ static const char *classify_failure(struct transfer *transfer, enum completion c
 
     curl_easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &os_error);
     reply->name_not_found = completion == UNRESOLVED;
+    reply->has_timed_out = completion == TIMED_OUT;
     reply->was_cut_short = completion == INTERRUPTED;
     reply->speaks_http2 = completion == FAILED && speaks_http2(transfer->problem);
     reply->was_refused = completion == FAILED && !reply->tcp_accepted && os_error == ECONNREFUSED;

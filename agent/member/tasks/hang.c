@@ -1,8 +1,11 @@
 /* With --restart-hung-after, kills a hung etcd, so that the kubelet or systemd restarts it (rules/hang_decision.h). */
+#include <stdio.h>
+
 #include "member/join/launcher_link.h"
 #include "member/tasks/rules/hang_decision.h"
 #include "usher/member/entry_points.h"
 #include "usher/member/tasks/task.h"
+#include "usher/util/text_file.h"
 
 enum { METRICS_MS = 2000, METRICS_EVERY_MS = 5000 };
 
@@ -21,25 +24,30 @@ static enum tri port_accepts(const struct iteration *iteration)
 }
 
 /* etcd serves its metrics without a token, a quorum or its database, so also during a defragmentation. */
-static enum tri responds(struct hang_memory *memory, const struct iteration *iteration)
+static enum tri times_out(struct hang_memory *memory, const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
     struct member_query query = {.address = usher->settings->local_endpoint, .source = STATUS_FROM_METRICS};
 
-    if (iteration->own.answered)
-        return TRI_YES;
-    if (!memory->watch.has_responded || port_accepts(iteration) == TRI_NO ||
+    if (iteration->own.answered || !memory->watch.has_responded || port_accepts(iteration) == TRI_NO ||
         !iteration_is_due(iteration, &memory->metrics_at_ms, METRICS_EVERY_MS))
         return TRI_UNKNOWN;
     usher->world->etcd.ask(usher->world->self, &query, 1, deadline_in_ms(METRICS_MS));
-    return query.responded == TRI_NO ? TRI_NO : TRI_YES;
+    return query.has_timed_out ? TRI_YES : TRI_NO;
+}
+
+static uint64_t database_stamp(const struct settings *settings)
+{
+    char path[PATH_BYTES + sizeof "/member/snap/db"];
+
+    snprintf(path, sizeof path, "%s/member/snap/db", settings->data_dir);
+    return text_file_stamp(path);
 }
 
 static void report_kill(const struct iteration *iteration, const struct hang_watch *watch)
 {
     static const char *const signs[] = {
-        [HANG_PORT_CLOSED] = "has accepted no connection",
-        [HANG_SILENT] = "has accepted connections without responding",
+        [HANG_SILENT] = "has accepted connections without responding or writing",
         [HANG_MUST_NOT_RUN] = "has kept running against its start plan",
     };
     struct message message;
@@ -61,7 +69,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     facts.process = etcd_process_stamp(settings->plan_dir);
     facts.has_served = etcd_has_served(settings->plan_dir);
-    facts.responds = responds(memory, iteration);
+    facts.has_responded = iteration->own.answered;
+    facts.has_timed_out = times_out(memory, iteration);
+    if (facts.has_timed_out == TRI_YES)
+        facts.database_stamp = database_stamp(settings);
     facts.now_ms = iteration_now_ms(iteration);
     if (!hang_watch_add(&memory->watch, &facts, settings->restart_hung_after_ms) ||
         etcd_process_stamp(settings->plan_dir) != facts.process || !etcd_kill_request(settings->plan_dir))

@@ -79,8 +79,10 @@ struct member_query {
     struct member_id about; /* read the peer metrics about this member; 0 = do not */
     struct agent_query agent;
 
-    /* YES: the next three are filled. NO: no connection, or no response in time. UNKNOWN: any other failure. */
+    /* YES: the next three are filled. NO: the connection failed, or no response came in time. UNKNOWN: any other
+     * failure. */
     enum tri responded;
+    bool has_timed_out; /* with NO: neither a response nor an error came before the deadline */
     bool sees_leader;
     struct etcd_status status;
     struct peer_links links;

@@ -36,4 +36,4 @@
       "that client URL")                                                                                               \
     X(613, ETCD_HUNG, "etcd-hung", "A hung etcd", "killed the local etcd, so that it is restarted",                    \
       "read the end of its log (`kubectl logs POD -c etcd --previous`). If this repeats, check the node's disk and "   \
-      "memory, and that --local-endpoint is etcd's client URL")
+      "memory")

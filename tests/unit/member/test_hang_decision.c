@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -11,15 +12,19 @@
 enum { STEP_MS = 1000, LIMIT_MS = 3 * STEP_MS };
 
 /* One letter for each observation. r: responds. s: silent. u: not asked. c: closed port. f: responds, but must not run.
- * n: no process. S: silent, and has served before the sidecar started. A digit begins another process. */
+ * n: no process. S: silent, and has served before the sidecar started. e: an error. t: the connection attempt times
+ * out. w: silent, and the database has changed. A digit begins another process. */
 static struct hang_facts facts_of(char letter, uint64_t process)
 {
     return (struct hang_facts){
         .process = letter == 'n' ? 0 : process,
-        .port_accepts = letter == 'c' || letter == 'n' ? TRI_NO : TRI_YES,
-        .responds = letter == 'r' || letter == 'f'   ? TRI_YES
-                    : letter == 's' || letter == 'S' ? TRI_NO
-                                                     : TRI_UNKNOWN,
+        .port_accepts = strchr("cn", letter) != NULL ? TRI_NO
+                        : letter == 't'              ? TRI_UNKNOWN
+                                                     : TRI_YES,
+        .has_responded = letter == 'r' || letter == 'f',
+        .has_timed_out = strchr("sStw", letter) != NULL ? TRI_YES
+                         : letter == 'e'                ? TRI_NO
+                                                        : TRI_UNKNOWN,
         .must_not_run = letter == 'f',
         .has_served = letter == 'S',
     };
@@ -29,11 +34,13 @@ static struct hang_facts facts_of(char letter, uint64_t process)
 static int killed_at(const char *observations)
 {
     struct hang_watch watch = {0};
-    uint64_t process = 1;
+    uint64_t process = 1, database_stamp = 1;
 
     for (int i = 0; observations[i] != '\0'; i++) {
         struct hang_facts facts = facts_of(observations[i], process);
         facts.now_ms = (int64_t)i * STEP_MS;
+        database_stamp += observations[i] == 'w';
+        facts.database_stamp = facts.has_timed_out == TRI_YES ? database_stamp : 0;
         if (observations[i] >= '2' && observations[i] <= '9')
             process++;
         else if (hang_watch_add(&watch, &facts, LIMIT_MS))
@@ -56,9 +63,15 @@ static void each_history_gives_its_result(void **state)
         {"one response restarts the time", "rsssrsss", -1},
         {"it waits for a quorum since its start", "ssssss", -1},
         {"so does its successor", "rss2sssss", -1},
-        {"its port never opens", "cccc", 3},
-        {"it is frozen until its backlog is full", "rsscc", 4},
-        {"each start has its own time", "ccc2ccc3ccc", -1},
+        {"it listens at another address", "cccccc", -1},
+        {"its port has closed", "rscccc", -1},
+        {"its address drops packets", "rttttt", -1},
+        {"every handshake fails", "reeeee", -1},
+        {"one error restarts the time", "rsssesss", -1},
+        {"it writes for its connected clients", "rsswsswssw", -1},
+        {"it stops writing", "rswssss", 6},
+        {"it is frozen until its backlog is full", "rsstt", 4},
+        {"each start has its own time", "SSS2SSS3SSS", -1},
         {"it listens after a slow start", "cccuuuu", -1},
         {"nothing runs", "rnnnnn", -1},
         {"it ignores the request to stop", "rffff", 4},

@@ -1,15 +1,16 @@
 /* Decides when the local etcd is hung, so that only a restart can help (README.md, A hung etcd). The agent makes this
  * decision itself, because a liveness probe that it serves would also fail whenever the agent is down.
  *
- * It never depends on the quorum: restarting members without one would only prolong the outage. */
+ * It never depends on the quorum: restarting members without one would only prolong the outage. A closed port or an
+ * error is no sign either. A wrong address or certificate causes those on every member at once, while etcd serves its
+ * connected clients, and a killed etcd might not start again. */
 #pragma once
 
 #include "usher/cluster/cluster_view.h"
 
 enum hang_sign {
     HANG_NONE = 0,
-    HANG_PORT_CLOSED,  /* etcd's process runs, but its client port accepts no connection */
-    HANG_SILENT,       /* this process has responded before, and now responds to nothing */
+    HANG_SILENT,       /* this process has responded before, and now neither responds nor writes */
     HANG_MUST_NOT_RUN, /* it accepts clients, although its start plan forbids that */
 };
 
@@ -17,7 +18,9 @@ struct hang_facts {
     int64_t now_ms;
     uint64_t process; /* differs for each start of etcd; 0 = none runs, or it cannot be signalled */
     enum tri port_accepts;
-    enum tri responds; /* to any request, even with an error; unknown = not asked in this iteration */
+    bool has_responded;      /* in this iteration, with its member ID */
+    enum tri has_timed_out;  /* a request got neither a response nor an error; unknown = not asked in this iteration */
+    uint64_t database_stamp; /* with a timeout: changes whenever etcd writes to its database */
     bool must_not_run;
     bool has_served; /* an agent has seen this process respond, possibly before the sidecar restarted */
 };
@@ -26,6 +29,7 @@ struct hang_facts {
 struct hang_watch {
     uint64_t process;
     bool has_responded;
+    uint64_t database_stamp; /* at the last timeout */
     enum hang_sign sign;
     int64_t since_ms; /* valid with a sign: since when there has been one without interruption */
 };

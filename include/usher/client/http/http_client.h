@@ -89,6 +89,7 @@ struct http_reply {
     bool is_inconclusive;
     bool was_refused;    /* connection refused, as opposed to a timeout or "no route" */
     bool name_not_found; /* no such name, or the name server failed */
+    bool has_timed_out;  /* the deadline passed without a complete response or an error */
     bool was_cut_short;  /* interrupted before the deadline, so the missing response proves nothing */
     enum http_rejection rejection;
     bool has_invalid_dates; /* a certificate is expired or not yet valid; `problem` has the dates */
