@@ -38,10 +38,10 @@ def aged_fixture(bed, s3):  # noqa: F811
     s3.objects["backups"].update(dict.fromkeys(expired | kept, b"old"))
     s3.page = 2
 
-    def snapshot(flag="--snapshot-keep-for=7d", key=OWNER):
+    def snapshot(flag="--snapshot-keep-for=7d", key=OWNER, **env):
         before = set(s3.objects["backups"])
-        done = subprocess.run([USHER, "snapshot", LOCATION, f"--endpoints=http://{pod.client}", flag], env=s3.env(key), capture_output=True, text=True,
-                              timeout=120)
+        done = subprocess.run([USHER, "snapshot", LOCATION, f"--endpoints=http://{pod.client}", flag], env=s3.env(key) | env, capture_output=True,
+                              text=True, timeout=120)
         return done, before - set(s3.objects["backups"])
     return snapshot, expired
 
@@ -104,3 +104,16 @@ def test_backup_retention_and_restore_on_a_real_server(bed, real):  # noqa: F811
     await_state([pod], "verified", last)
     with restored(bed, write_out(bed, real)) as address:
         assert {"20 days ago", "today", "last"} <= read_keys(address)
+
+
+@pytest.mark.one_version
+@pytest.mark.parametrize("flag, configured", [("--output=json", LOCATION + "/"), ("--snapshot-keep-for=7d", "s3://backups/daily")])
+def test_the_inherited_retention_applies_only_to_the_configured_location(aged, flag, configured):
+    snapshot, expired = aged
+    for other in ("s3://backups/daily", "s3://backups", "s3://other/etcd", "file:/etcd"):
+        done, deleted = snapshot("--snapshot-keep=1", USHER_SNAPSHOT_TO=other, USHER_SNAPSHOT_KEEP_FOR="7d")
+        assert (done.returncode, deleted) == (0, set()), done.stderr
+
+    done, deleted = snapshot(flag, USHER_SNAPSHOT_TO=configured, USHER_SNAPSHOT_KEEP_FOR="7d")
+    assert deleted == expired
+    assert "snapshots: 2, segments and markers: 3" in done.stdout + done.stderr

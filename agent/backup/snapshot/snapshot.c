@@ -313,19 +313,68 @@ static struct store_limits retention_limits(const struct copy *copy)
     return limits;
 }
 
+static bool has_flag(const struct settings *settings, const char *flag)
+{
+    for (int i = 1; i < settings->argument_count; i++) {
+        const char *word = settings->arguments[i];
+        if (strcspn(word, "=") == strlen(flag) && strncmp(word, flag, strlen(flag)) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* True if the schedule has a location, and the snapshot went to another one, such as an archive. */
+static bool is_other_location(const struct copy *copy)
+{
+    const struct settings *settings = copy->admin->settings;
+    const struct store_location *target = store_location(copy->target.store);
+    struct store_location configured;
+    struct usher_error ignored = {0};
+
+    if (settings->snapshot_to[0] == '\0')
+        return false;
+    if (!store_location_parse(settings->snapshot_to, &configured, &ignored))
+        return true;
+    return target->kind != configured.kind || strcmp(target->bucket, configured.bucket) != 0 ||
+           strcmp(target->path, configured.path) != 0 ||
+           (target->kind != STORE_FILE && has_flag(settings, "--s3-endpoint"));
+}
+
+/* A command in a pod inherits the variables of the schedule. Elsewhere, only the command's own flags count. */
+static void set_limits(const struct copy *copy, struct snapshot_retention *retention)
+{
+    const struct settings *settings = copy->admin->settings;
+    bool inherits = !is_other_location(copy);
+
+    if (inherits || has_flag(settings, "--snapshot-keep"))
+        retention->keep = settings->snapshot_keep;
+    if (inherits || has_flag(settings, "--snapshot-keep-for"))
+        retention->keep_for_s = settings->snapshot_keep_for_ms / 1000;
+}
+
+static void report_deletions(const struct copy *copy)
+{
+    const struct settings *settings = copy->admin->settings;
+    struct store_deletions deleted = store_deleted(copy->target.store);
+
+    if (deleted.snapshots > 0 || deleted.other_files > 0)
+        admin_print(copy->admin, "%sretention deleted old backups in %s (snapshots: %llu, segments and markers: %llu)",
+                    settings->is_scheduled ? JOB_INFO_PREFIX : "", settings->operands[0],
+                    (unsigned long long)deleted.snapshots, (unsigned long long)deleted.other_files);
+}
+
 /* The new snapshot is stored, so a failure here is only a warning. */
 static void apply_retention(const struct copy *copy)
 {
     struct usher *usher = &copy->admin->usher;
-    struct snapshot_retention retention = {.keep = usher->settings->snapshot_keep,
-                                           .keep_for_s = usher->settings->snapshot_keep_for_ms / 1000,
-                                           .verified = copy->target.name,
-                                           .record = &usher->record};
+    struct snapshot_retention retention = {.verified = copy->target.name, .record = &usher->record};
     const struct store_limits limits = retention_limits(copy);
     struct usher_error why;
 
-    if ((retention.keep == 0 && retention.keep_for_s == 0) || !snapshot_target_is_series(&copy->target) ||
-        copy->unverified_cause != NULL || usher->settings->from_volume)
+    if (!snapshot_target_is_series(&copy->target) || copy->unverified_cause != NULL || usher->settings->from_volume)
+        return;
+    set_limits(copy, &retention);
+    if (retention.keep == 0 && retention.keep_for_s == 0)
         return;
     if (has_diverged(copy)) {
         admin_print(copy->admin, "warning: nothing is deleted, because the location has writes that the cluster lost");
@@ -342,6 +391,7 @@ static void apply_retention(const struct copy *copy)
     if (!store_prune(copy->target.store, &retention, &limits, &why))
         admin_print(copy->admin, "warning: not all old backups were deleted, and the next snapshot continues: %s",
                     why.text);
+    report_deletions(copy);
 }
 
 static void print_result(const struct copy *copy)

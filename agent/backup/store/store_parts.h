@@ -57,7 +57,8 @@ struct store {
     struct atomic_file file;               /* used if the location is a directory */
     struct cluster_id running;             /* of store_set_running_cluster() */
     struct lineage *lineage;               /* owned; as of the last listing of the folder. NULL = none */
-    struct s3 *s3;                         /* NULL unless the location is in S3 */
+    struct store_deletions deleted;
+    struct s3 *s3; /* NULL unless the location is in S3 */
 };
 
 /* Sets err to a usage error, and returns false. */

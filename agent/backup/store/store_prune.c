@@ -10,7 +10,7 @@
 #include "usher/backup/rules/timeline_plan.h"
 
 /* `folder` "" is the location itself. An absent file is a success. */
-static bool delete_file(const struct store *store, const char *folder, const char *name, struct usher_error *err)
+static bool delete_file(struct store *store, const char *folder, const char *name, struct usher_error *err)
 {
     struct store_location parent = store->location, file;
 
@@ -18,15 +18,22 @@ static bool delete_file(const struct store *store, const char *folder, const cha
     if ((folder[0] != '\0' && !store_location_join(&store->location, folder, &parent, err)) ||
         !store_location_join(&parent, name, &file, err))
         return false;
-    if (store->s3 != NULL)
-        return s3_delete(store->s3, &file, &store->limits, err);
-    return unlink(file.path) == 0 || errno == ENOENT ||
-           usher_error_errno(err, errno, "cannot delete the old backup %s", file.path);
+    if (store->s3 != NULL && !s3_delete(store->s3, &file, &store->limits, err))
+        return false;
+    if (store->s3 == NULL && unlink(file.path) != 0)
+        return errno == ENOENT || usher_error_errno(err, errno, "cannot delete the old backup %s", file.path);
+    if (folder[0] == '\0')
+        store->deleted.snapshots++;
+    else
+        store->deleted.other_files++;
+    return true;
 }
+
+struct store_deletions store_deleted(const struct store *store) { return store->deleted; }
 
 /* --- segments --- */
 struct sweep {
-    const struct store *store;
+    struct store *store;
     char folder[SEGMENT_NAME_BYTES];
     uint64_t before;   /* deletes the segments that end before this revision; 0 = only lists them */
     uint64_t out_last; /* the highest revision of the segments that were listed */
@@ -82,7 +89,7 @@ static bool find_last_changes(struct store *store, const struct name_list *list,
 /* --- markers --- */
 /* The newest of each kind always stays, because it links the cluster's successors with its ancestors. */
 struct marker_sweep {
-    const struct store *store;
+    struct store *store;
     struct cluster_id cluster;
     int64_t until_s;                    /* deletes its markers up to this time */
     char expired[2][MARKER_NAME_BYTES]; /* by is_copy: deleted once a later one is listed; "" = none */

@@ -74,6 +74,12 @@ void store_write_end(struct store *store);
  * "s3://BUCKET/PREFIX/etcd-...db". Before the first write, returns the store's own location. */
 const char *store_written(const struct store *store);
 uint64_t store_written_bytes(const struct store *store); /* its size as stored, so possibly compressed */
+
+struct store_deletions {
+    uint64_t snapshots, other_files; /* other files: segments and markers */
+};
+/* Returns what store_prune() has deleted since the store was opened, also before a failure. */
+struct store_deletions store_deleted(const struct store *store);
 /* Deletes only the snapshots that snapshot_retention_decide() selects, their markers, and the segments of their
  * clusters that end before snapshot_retention_oldest_kept(). It stops at the first failure, also of a listing. In a
  * bucket it does nothing without `keep_for_s`. */
