@@ -19,6 +19,19 @@ struct peer_metrics {
     bool is_here;                       /* that address belongs to this machine */
 };
 
+enum replication_state {
+    REPLICATION_UNKNOWN = 0, /* not asked, no response, or that etcd is not the leader */
+    REPLICATION_NOT_SERVED,  /* the server responds without a Raft status, as a proxy may */
+    REPLICATION_REPORTED,
+};
+
+/* How much of its log the leader has replicated to one member. */
+struct replication {
+    enum replication_state state;
+    uint64_t commit_index; /* the leader's */
+    uint64_t match_index;  /* the last entry that the member has acknowledged */
+};
+
 /* One etcd's connections to all its peers. Zeroed = not reported. */
 struct peer_links {
     bool is_known;
