@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "usher/cluster/record_owner.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/sidecar.h"
@@ -35,6 +36,18 @@ bool iteration_has_member_list(const struct iteration *iteration)
 bool iteration_is_serving_voter(const struct iteration *iteration)
 {
     return iteration->membership == MEMBERSHIP_VOTER && iteration->own.has_quorum;
+}
+
+/* A sidecar in a plain container gets its stop signal while it still holds the preStop hook. */
+bool iteration_may_remove_scaled_down(const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+
+    return usher->world->has_kubernetes && iteration->own.answered && iteration_is_serving_voter(iteration) &&
+           (!iteration->is_stopping || iteration->asked > LEAVE_ASKED_SIGNAL) &&
+           !iteration->state.other_cluster_is_recorded && usher->record.state == RECORD_CLUSTER &&
+           record_owner_may_act(&usher->record) && cluster_id_equals(usher->record.cluster, iteration->cluster) &&
+           cluster_id_equals(usher->view.cluster, iteration->cluster);
 }
 
 bool iteration_forbids_etcd(const struct iteration *iteration)
@@ -129,6 +142,11 @@ const struct task_status *iteration_last_status(const struct iteration *iteratio
 void iteration_request_snapshot(const struct iteration *iteration, bool is_requested)
 {
     iteration->sidecar->iteration.snapshot_is_requested = is_requested;
+}
+
+void iteration_request_ghost_check(const struct iteration *iteration, bool is_requested)
+{
+    iteration->sidecar->iteration.ghost_check_is_requested = is_requested;
 }
 
 bool iteration_take_prompt(const struct iteration *iteration)

@@ -72,7 +72,8 @@ struct iteration {
     enum plan_state plan;
     bool plan_bootstraps; /* the plan says `new`, and the launcher runs it only once */
 
-    bool snapshot_is_requested; /* by shipping_task.c */
+    bool snapshot_is_requested;    /* by shipping_task.c */
+    bool ghost_check_is_requested; /* by scale_down.c */
     bool is_prompted; /* Since the last iteration, another agent or a command has asked us to read the set record. */
 
     /* -- requests to leave or stop -- */
@@ -107,6 +108,9 @@ int64_t iteration_without_quorum_ms(const struct iteration *iteration);
 bool iteration_has_member_list(const struct iteration *iteration);
 /* Returns true if our member is a voter, and our etcd served a linearizable read in this iteration. */
 bool iteration_is_serving_voter(const struct iteration *iteration);
+/* Returns true if this agent is in a position to remove the scaled-down members of its set: it has the Kubernetes API,
+ * its member is a serving voter, the set record names its cluster, and it is not about to exit. */
+bool iteration_may_remove_scaled_down(const struct iteration *iteration);
 /* Returns true if the start plan, or a restore request, forbids our etcd to run. */
 bool iteration_forbids_etcd(const struct iteration *iteration);
 /* Returns true if our etcd reports itself as the leader. */

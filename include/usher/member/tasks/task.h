@@ -50,6 +50,8 @@ void iteration_change_state(const struct iteration *iteration, enum member_state
 const struct task_status *iteration_last_status(const struct iteration *iteration);
 /* Makes snapshot_task.c take a snapshot of this member outside the schedule, until the request is withdrawn. */
 void iteration_request_snapshot(const struct iteration *iteration, bool is_requested);
+/* Makes dead.c check for a dead, scaled-down member outside its schedule. It then withdraws the request. */
+void iteration_request_ghost_check(const struct iteration *iteration, bool is_requested);
 
 /* -- the set record -- */
 /* Reads the set record now. Returns false if it is unreadable; the previous copy then remains, for all tasks. */
