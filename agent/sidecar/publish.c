@@ -332,6 +332,7 @@ static void fill_reports(const struct sidecar *sidecar, struct published_status 
     (void)add_warning(out, report->other_cluster_warning);
     (void)add_warning(out, report->scale_down_warning);
     (void)add_warning(out, report->proxy_warning);
+    (void)add_warning(out, report->peer_url_warning);
     (void)add_warning(out, report->corrupt_alarm);
     /* Of the warnings about space, the most specific one is enough. */
     if (!add_warning(out, report->database_is_full) && !add_warning(out, report->no_space_alarm))

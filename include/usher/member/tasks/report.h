@@ -47,6 +47,7 @@ struct report {
     const struct message *quota_is_near;            /* for the local member */
     const struct message *certificate_warning;      /* a certificate is due for renewal */
     const struct message *peer_certificate_warning; /* etcd distrusts its own peer certificate */
+    const struct message *peer_url_warning;         /* the member list keeps our former peer URLs */
     const struct message *snapshot_failure;         /* our last failure, until a snapshot succeeds */
     const struct message *shipping_warning;         /* the continuous backup fails, or is behind */
     const struct message *location_loss_warning;    /* the backup location lacks files that were saved */
