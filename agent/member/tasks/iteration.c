@@ -155,7 +155,9 @@ bool iteration_take_prompt(const struct iteration *iteration)
     bool is_prompted = iteration->is_prompted;
 
     sidecar->iteration.is_prompted = false;
-    return (sidecar->take_prompt != NULL && sidecar->take_prompt(sidecar->take_poke_self)) || is_prompted;
+    is_prompted |= sidecar->take_prompt != NULL && sidecar->take_prompt(sidecar->take_poke_self);
+    sidecar->iteration.prompt_count += is_prompted ? 1 : 0;
+    return is_prompted;
 }
 
 bool iteration_read_record(const struct iteration *iteration)

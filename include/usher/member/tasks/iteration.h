@@ -75,6 +75,7 @@ struct iteration {
     bool snapshot_is_requested;    /* by shipping_task.c */
     bool ghost_check_is_requested; /* by scale_down.c */
     bool is_prompted; /* Since the last iteration, another agent or a command has asked us to read the set record. */
+    uint64_t prompt_count; /* of those taken so far, for the tasks that run later */
 
     /* -- requests to leave or stop -- */
     enum leave_asked asked; /* the strongest kind of pending request */
