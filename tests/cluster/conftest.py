@@ -33,7 +33,7 @@ def is_selected(item):
     if IS_SAMPLE and item.get_closest_marker("builds_tools"):
         return False
     if IS_SAMPLE and item.get_closest_marker("slow"):
-        return SLOW_PART is not None and is_in_part(item, SLOW_PART)
+        return SLOW_PART is not None and (item.get_closest_marker("always_in_ci") or is_in_part(item, SLOW_PART))
     return is_in_part(item, PART)
 
 

@@ -1,0 +1,239 @@
+"""Disturbances of the clock, the disk, the CPU and file descriptors. Each affects only processes and volumes of the test."""
+import contextlib
+import email.utils
+import errno
+import http.client
+import os
+import resource
+import shutil
+import signal
+import subprocess
+import threading
+import time
+from pathlib import Path
+
+from bed.client import encode
+from bed.process import Process, strace_delay, unless_refused, wait_until
+
+from .cluster import replace_file
+from .credentials import handshake_error
+from .kind import OVER_A_MINUTE_S, kind
+
+DAY_S = 86400
+
+
+# -- The clock. libfaketime does not affect Go programs, so only the agents see a step. --
+def preload_clock(cluster):
+    library = next(Path("/usr").glob("lib*/*/faketime/libfaketimeMT.so.1"), None) or next(Path("/usr").glob("lib*/faketime/libfaketimeMT.so.1"), None)
+    assert library, "libfaketime is missing; run `make deps`"
+    for pod in cluster.agent_pods:
+        replace_file(pod.folder / "clock", "+0")
+        cluster.kubelet.agent_env[pod] = {"LD_PRELOAD": library, "FAKETIME_TIMESTAMP_FILE": pod.folder / "clock", "FAKETIME_CACHE_DURATION": 1,
+                                          "FAKETIME_DONT_FAKE_MONOTONIC": 1, "FAKETIME_DISABLE_SHM": 1, "NO_FAKE_STAT": 1}
+
+
+def clock_offset_s(pod):
+    with contextlib.closing(http.client.HTTPConnection(pod.ip, 2383, timeout=10)) as connection:
+        connection.request("GET", "/version")
+        return email.utils.parsedate_to_datetime(connection.getresponse().headers["Date"]).timestamp() - time.time()
+
+
+def step_clocks(cluster, offset_s):
+    for pod in cluster.agent_pods:
+        replace_file(pod.folder / "clock", f"{offset_s:+}")
+    for pod in cluster.agent_pods:
+        wait_until(lambda: unless_refused(lambda: abs(clock_offset_s(pod) - offset_s) < 60), "the agent's clock has stepped", every=0.5)
+
+
+@kind(serving=3, prepare=preload_clock)
+def clock_steps_ahead_and_pod_restarts(cluster):
+    step_clocks(cluster, cluster.random.randrange(3 * DAY_S, 400 * DAY_S))  # beyond the certificates' expiry
+    cluster.kubelet.restart(cluster.victim)
+    yield
+    step_clocks(cluster, 0)
+
+
+@kind(serving=3, prepare=preload_clock)
+def clock_steps_back_and_pod_restarts(cluster):
+    step_clocks(cluster, -cluster.random.randrange(3600, 400 * DAY_S))
+    cluster.kubelet.restart(cluster.victim)
+    yield
+    step_clocks(cluster, 0)
+
+
+# -- The disk --
+def mount_small_volume(cluster):
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=300m,mode=700", "tmpfs", cluster.victim.data], check=True, timeout=60)
+    cluster.volumes.callback(subprocess.run, ["umount", "--lazy", cluster.victim.data], check=True, timeout=60)
+
+
+def fill_volume(pod):
+    assert pod.data.is_mount()
+    with open(pod.data / "filler", "ab", buffering=0) as filler:
+        try:
+            while True:
+                filler.write(bytes(1 << 20))
+        except OSError as error:
+            assert error.errno == errno.ENOSPC
+    assert shutil.disk_usage(pod.data).free == 0
+
+
+def write_ballast(cluster):
+    return unless_refused(lambda: cluster.call(cluster.leader, "kv/put", key=encode("ballast"), value=encode("x" * 500_000)))
+
+
+def discard_ballast(cluster):
+    cluster.insist("kv/deleterange", key=encode("ballast"))
+    cluster.insist("kv/compaction", revision=cluster.insist("kv/range", key=encode("ballast"))["header"]["revision"], physical=True)
+
+
+@kind(serving=3, prepare=mount_small_volume)
+def disk_full_and_pod_restarts(cluster):
+    """etcd needs no free space while its database has free pages, because it has preallocated its WAL."""
+    for _ in range(4):
+        wait_until(lambda: write_ballast(cluster), "a large write")
+    discard_ballast(cluster)
+    cluster.wait_served(cluster.victim)
+    cluster.kubelet.restart(cluster.victim, while_down=lambda: fill_volume(cluster.victim))
+    yield
+    (cluster.victim.data / "filler").unlink()
+
+
+@kind(serving=2, prepare=mount_small_volume)
+def disk_full_until_etcd_exits(cluster):
+    etcd = cluster.victim.etcd
+    fill_volume(cluster.victim)
+    wait_until(lambda: not etcd.is_running or write_ballast(cluster) and not etcd.is_running, "etcd exits", every=1)
+    cluster.wait_logged([cluster.victim], "etcd", "no space left on device")
+    yield
+    (cluster.victim.data / "filler").unlink()
+
+
+def set_small_quota(cluster):
+    for pod in cluster.pods:
+        pod.etcd_flags.append("--quota-backend-bytes=4194304")
+
+
+@kind(serving=0, seconds=OVER_A_MINUTE_S, prepare=set_small_quota)
+def database_full(cluster):
+    """The agents defragment by themselves. An operator does it for the plain cluster."""
+    def alarms():
+        return cluster.insist("maintenance/alarm", action="GET").get("alarms", [])
+    wait_until(lambda: not write_ballast(cluster) and alarms(), "the NOSPACE alarm", every=0.2)
+    discard_ballast(cluster)
+    yield
+    if not cluster.has_agents:
+        for pod in cluster.pods:
+            cluster.insist("maintenance/defragment", pod)
+        for alarm in alarms():
+            cluster.insist("maintenance/alarm", action="DEACTIVATE", **alarm)
+    wait_until(lambda: not alarms(), "the alarm is disarmed", 180, every=1)
+
+
+def delay_fsync(cluster, pods, milliseconds):
+    """Returns the tracers. The delay ends when they are killed."""
+    tracers = [Process(["strace", *strace_delay(milliseconds), "-p", pod.etcd.popen.pid], pod.folder / "strace.log", {}) for pod in pods]
+    for tracer in tracers:
+        cluster.cleanup.callback(tracer.kill)
+    return tracers
+
+
+@kind(serving=2)
+def disk_of_leader_slow(cluster):
+    tracer, = delay_fsync(cluster, [cluster.leader], cluster.random.randrange(120, 200))
+    cluster.wait_logged(cluster.agent_pods, "sidecar", "disk-slow")
+    yield
+    assert process_status(cluster.leader.etcd, "TracerPid") == str(tracer.popen.pid), tracer.tail()
+    tracer.kill()
+
+
+@kind(serving=0, compares_lease=False)  # a leader whose disk is stalled may or may not expire the lease
+def all_disks_stalled(cluster):
+    tracers = delay_fsync(cluster, cluster.pods, 600_000)
+    cluster.wait_unserved(*cluster.pods)
+    yield
+    for tracer in tracers:
+        tracer.kill()
+
+
+# -- The CPU. Signals take it away as a CPU limit does, and put no load on the machine. --
+def process_status(process, field):
+    return Path(f"/proc/{process.popen.pid}/status").read_text().split(f"{field}:")[1].split()[0]
+
+
+def containers(*pods):
+    return [process for pod in pods for process in (pod.etcd, pod.sidecar) if process is not None]
+
+
+@contextlib.contextmanager
+def throttled(cluster, processes, stopped_s, running_s=0.2):
+    """With `stopped_s` None, the processes do not run at all."""
+    def throttle():
+        while not is_over.wait(running_s):
+            for process in processes:
+                process.signal(signal.SIGSTOP)
+            is_over.wait(stopped_s)
+            for process in processes:
+                process.signal(signal.SIGCONT)
+    is_over = threading.Event()
+    cluster.cleanup.callback(is_over.set)
+    threading.Thread(target=throttle, daemon=True).start()
+    wait_until(lambda: all(process_status(process, "State") == "T" for process in processes), "the processes are stopped")
+    yield
+    is_over.set()
+
+
+@kind(serving=3)
+def cpu_of_agents_starved(cluster):
+    """Each pause outlasts the deadline of a request, which the agent must not take for etcd's silence."""
+    with throttled(cluster, [pod.sidecar for pod in cluster.agent_pods], cluster.random.uniform(2.1, 3), running_s=0.003):
+        yield
+
+
+@kind(serving=2)
+def cpu_of_etcd_starved(cluster):
+    with throttled(cluster, [cluster.follower.etcd], cluster.random.uniform(2.1, 3)):
+        yield
+
+
+@kind(serving=2)
+def etcd_frozen(cluster):
+    with throttled(cluster, [cluster.follower.etcd], None):
+        yield
+        cluster.wait_logged(cluster.agent_pods, "sidecar", "etcd-hung")  # shows that the other kinds run with the kill enabled
+
+
+@kind(serving=0, compares_lease=False)  # afterwards, the renewal races with the expiry
+def all_nodes_paused(cluster):
+    with throttled(cluster, containers(*cluster.pods), None):
+        cluster.wait_unserved(*cluster.pods)
+        yield
+
+
+# -- File descriptors --
+@contextlib.contextmanager
+def no_free_descriptor(processes):
+    """The limit is the lowest free descriptor, so that those that are open keep working. A restart of the container ends it."""
+    usual = resource.getrlimit(resource.RLIMIT_NOFILE)
+    for process in processes:
+        used = set(map(int, os.listdir(f"/proc/{process.popen.pid}/fd")))
+        resource.prlimit(process.popen.pid, resource.RLIMIT_NOFILE, (min(8, *set(range(len(used) + 1)) - used), usual[1]))
+    yield
+    for process in processes:
+        if process.is_running:
+            resource.prlimit(process.popen.pid, resource.RLIMIT_NOFILE, usual)
+
+
+@kind(serving=3)
+def descriptors_of_agents_exhausted(cluster):
+    with no_free_descriptor([pod.sidecar for pod in cluster.agent_pods]):
+        wait_until(lambda: not any(map(cluster.kubelet.is_ready, cluster.agent_pods)), "the agents accept no probe")
+        yield
+
+
+@kind(serving=2)
+def descriptors_of_etcd_exhausted(cluster):
+    with no_free_descriptor([cluster.victim.etcd]):
+        handshake_error(cluster, cluster.victim, 2379)
+        cluster.wait_logged([cluster.victim], "etcd", "too many open files")
+        yield
