@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "usher/admin/admin.h"
+#include "usher/cluster/etcd_timing.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/restore/restore.h"
 #include "usher/member/restore/rules/rescue_decision.h"
@@ -19,7 +20,8 @@ enum { REPORT_WAIT_MS = LAST_DATA_AFTER_MS + 8000, RETRY_MS = 1000, CELL_BYTES =
 struct rescue {
     struct rescue_facts facts;
     struct asked_volumes asked;
-    struct usher_error *err; /* for an invalid --gone */
+    struct deadline election_deadline; /* of an election that was under way when the command began */
+    struct usher_error *err;           /* for an invalid --gone */
 };
 
 static bool mark_gone(struct rescue *rescue, const char *name_or_id)
@@ -45,6 +47,8 @@ static struct admin_decision decide(struct admin_command *admin, struct rescue *
     observe_record(&admin->usher);
     observe_volumes(&admin->usher, &rescue->asked);
     rescue_gather(rescue->asked.volumes, rescue->asked.count, &admin->usher.record, &rescue->facts);
+    rescue_gather_etcds(rescue->asked.volumes, rescue->asked.count, &admin->usher.view, &rescue->facts);
+    rescue->facts.is_election_over = deadline_is_over(rescue->election_deadline);
     rescue->facts.live = admin->usher.view.live;
     if (rescue->facts.live != LIVE_REACHABLE)
         admin->usher.view.list = rescue->facts.list; /* the shared output functions describe members from this list */
@@ -54,17 +58,21 @@ static struct admin_decision decide(struct admin_command *admin, struct rescue *
     return rescue_decide(&rescue->facts);
 }
 
-/* Waits for the agents that have not reported yet. */
+/* Waits for the agents that have not reported yet, and for an election. */
 static struct admin_decision await(struct admin_command *admin, struct rescue *rescue)
 {
-    struct deadline by = deadline_in_ms(admin->settings->timeout_ms > 0 ? admin->settings->timeout_ms : REPORT_WAIT_MS);
+    int64_t election_ms = election_over_ms(observe_election_timeout_ms(&admin->usher));
+    int64_t default_ms = election_ms + RETRY_MS > REPORT_WAIT_MS ? election_ms + RETRY_MS : REPORT_WAIT_MS;
+    struct deadline by = deadline_in_ms(admin->settings->timeout_ms > 0 ? admin->settings->timeout_ms : default_ms);
     bool was_printed = false;
 
+    rescue->election_deadline = deadline_in_ms(election_ms);
     for (;;) {
         struct admin_decision decision = decide(admin, rescue);
-        if (decision.action != ADMIN_REFUSE || decision.reason == REASON_UNKNOWN ||
-            rescue->facts.live == LIVE_REACHABLE || deadline_is_over(by) || admin_is_interrupted(admin))
+        if (decision.action == ADMIN_READ || decision.reason == REASON_UNKNOWN || rescue->facts.live == LIVE_REACHABLE)
             return decision;
+        if (deadline_is_over(by) || admin_is_interrupted(admin))
+            return admin_decided_for(ADMIN_REFUSE, decision.reason, decision.target);
         if (!was_printed)
             admin_print(admin, "the cluster has no quorum, or is unreachable; waiting for the agents to report what "
                                "their volumes hold");
@@ -159,6 +167,8 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     if (decision.reason == REASON_UNKNOWN) {
         result = err->exit;
     } else if (decision.action == ADMIN_READ) {
+        if (rescue_has_quorum_of_volumes(&rescue->facts))
+            admin_print(admin, "warning: " RESCUE_PREFER_REPAIR);
         print_newest(admin, &decision);
         result = USHER_EXIT_DONE;
     } else {

@@ -10,6 +10,7 @@
 
 #include "restore_parts.h"
 #include "usher/backup/snapshot/snapshot_location.h"
+#include "usher/cluster/etcd_timing.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
@@ -171,6 +172,9 @@ static void print_wait(const struct restore_run *run, const struct restore_decis
     if (waits_for_node(run, decision))
         admin_print(run->admin, "waiting up to %d s for Kubernetes to report %s as not ready", NODE_WAIT_MS / 1000,
                     decision->slot);
+    else if (decision->reason == REASON_RESCUE_NOT_NEEDED)
+        admin_print(run->admin,
+                    "the volumes of a quorum are intact: waiting to see whether their members elect a leader");
     else
         admin_print(run->admin, "waiting up to %d s for %s", REPORT_WAIT_MS / 1000,
                     decision->reason == REASON_RECORD_NOT_READABLE ? "the set record"
@@ -393,6 +397,7 @@ static enum usher_exit run_restore(struct admin_command *admin, struct usher_err
         return USHER_EXIT_FAILED;
     }
     run->admin = admin;
+    run->election_deadline = deadline_in_ms(election_over_ms(observe_election_timeout_ms(&admin->usher)));
     admin_redirect_progress(admin, false);
     run->facts.allows_older = settings->restore.allows_older;
     run->facts.joins = settings->restore.joined_cluster;

@@ -117,7 +117,8 @@ static void advise_unread(struct message *message, const struct restore_facts *f
         message_next(
             message,
             "run `etcd-usher status` in that pod to see the cause. No other member could bootstrap, "
-            "so if its data is damaged, restore a snapshot and accept with --allow-older that it may be older");
+            "so if its data is damaged, restore a snapshot and accept with --allow-older that it may be older. If only "
+            "a CORRUPT alarm names it, `etcd-usher snapshot FILE --from-volume` in that pod makes such a snapshot");
 }
 
 static void add_relatives(struct message *message, const struct restore_members *members)
@@ -257,6 +258,19 @@ static void add_progress(struct message *message, const struct restore_run *run,
     }
 }
 
+static void add_possible_quorum(struct message *message, const struct restore_run *run)
+{
+    const struct rescue_facts *volumes = &run->facts.volumes;
+    const struct member *member = member_list_find(&volumes->list, rescue_decide(volumes).target);
+    char endpoints[ADMIN_TEXT_BYTES];
+
+    if (member == NULL)
+        return;
+    admin_describe_endpoints(run->admin, endpoints);
+    message_seen(message, "the etcd of %s reports a leader, or rejects the agent%s%s", member->name,
+                 endpoints[0] != '\0' ? ": " : "", endpoints);
+}
+
 static void add_evidence(struct message *message, const struct restore_run *run,
                          const struct restore_decision *decision)
 {
@@ -287,6 +301,7 @@ static void add_evidence(struct message *message, const struct restore_run *run,
         message_seen(message, "%s belongs to another cluster, so no member could join the restored one",
                      decision->slot);
         break;
+    case REASON_RESCUE_NOT_NEEDED: add_possible_quorum(message, run); break;
     case REASON_RESTORE_OLDER:
     case REASON_RESCUE_NOTHING_LEFT: add_newest_source(message, run); break;
     case REASON_RESTORE_STOPPING:

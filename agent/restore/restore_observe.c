@@ -225,6 +225,8 @@ bool restore_observe(struct restore_run *run, struct usher_error *err)
     facts->live_revision = cluster_view_revision(&usher->view, usher->record.cluster);
     facts->volumes.live = facts->live_revision > 0 ? LIVE_REACHABLE : LIVE_NO_QUORUM;
     rescue_gather(answers.volumes, answers.count, &usher->record, &facts->volumes);
+    rescue_gather_etcds(answers.volumes, answers.count, &usher->view, &facts->volumes);
+    facts->volumes.is_election_over = deadline_is_over(run->election_deadline);
     if (facts->live_revision == 0 && (facts->volumes.listed_count == 0 || usher->record.has_migrated_away))
         observe_wanted_pods(run);
     restore_members_gather(&usher->record, &usher->view, &facts->volumes, &answers, &run->wanted, &facts->members);

@@ -19,6 +19,7 @@ struct restore_run {
     struct store *store;  /* of the source, unless that is standard input or a volume */
     char folder[STORE_TEXT_BYTES];
     char reset_users[PASSWORD_USERS_BYTES]; /* whose password --reset-root-password changed in the staged file */
+    struct deadline election_deadline;      /* of an election that was under way when the command began */
     struct asked_volumes asked;
     struct wanted_pods wanted;
     struct restore_facts facts;

@@ -84,6 +84,9 @@ static void report_warnings(const struct restore_run *run)
     bool is_older_on_purpose = has_target(run) && run->history.ends_before_target[0] == '\0';
     char source[SOURCE_TEXT_BYTES];
 
+    if (run->facts.mode == RESTORE_FROM_VOLUME && local->record->state == RECORD_CLUSTER &&
+        rescue_has_quorum_of_volumes(&run->facts.volumes))
+        admin_print(run->admin, "warning: " RESCUE_PREFER_REPAIR);
     if (newer != NULL && !is_older_on_purpose) {
         restore_describe_source(newer, source, sizeof source);
         admin_print(run->admin, "warning: %s is newer than the chosen source", source);

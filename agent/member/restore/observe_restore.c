@@ -166,6 +166,7 @@ void observe_survey(const struct usher *usher, struct site_survey *out)
     observe_volumes(usher, asked);
     answers.count = asked->count;
     rescue_gather(asked->volumes, asked->count, &usher->record, &out->volumes);
+    rescue_gather_etcds(asked->volumes, asked->count, &usher->view, &out->volumes);
     restore_members_gather(&usher->record, &usher->view, &out->volumes, &answers, &wanted, &out->members);
 }
 

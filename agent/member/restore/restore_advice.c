@@ -148,7 +148,15 @@ static void describe_newest(struct bounded_text *text, const struct usher *usher
                             newest->revision, age);
 }
 
-/* While the volumes of a quorum remain, starting their members loses nothing, and a rescue would be refused. */
+static const char *condition_text(const struct rescue_facts *volumes, const char *gone)
+{
+    if (gone[0] != '\0')
+        return ". Bring the missing members back if you can. --gone asserts that they are down, and gives up their "
+               "data, which may be newer; if they still run, you get a split brain. If you are sure, run ";
+    return rescue_has_quorum_of_volumes(volumes) ? ". If the cause cannot be repaired, run "
+                                                 : ". If the missing members cannot be brought back, run ";
+}
+
 static void write_advice(const struct usher *usher, struct site_survey *survey, struct bounded_text *text)
 {
     struct bounded_text gone USHER_CLEANUP(bounded_text_done) = {.max_bytes = RESTORE_ADVICE_BYTES};
@@ -156,12 +164,15 @@ static void write_advice(const struct usher *usher, struct site_survey *survey, 
     struct restore_source folder = {.is_continuous = true};
     const struct restore_source *newest;
 
+    survey->volumes.is_election_over = usher->advice.outage_lasts;
     if (!list_gone(usher, survey, &gone) || rescue_decide(&survey->volumes).reason == REASON_RESCUE_NOT_NEEDED)
         return;
     gather_sources(usher, survey, &sources);
     newest = restore_sources_newest(&sources, &usher->record);
     if (newest == NULL)
         return;
+    if (rescue_has_quorum_of_volumes(&survey->volumes))
+        bounded_text_add_c(text, RESCUE_PREFER_REPAIR "; ");
     describe_newest(text, usher, newest);
     if (!newest->is_volume && usher->settings->snapshot_changes_ms > 0) { /* a named snapshot lacks the segments */
         bounded_text_add_c(text, ", with the later changes of the continuous backup");
@@ -172,12 +183,7 @@ static void write_advice(const struct usher *usher, struct site_survey *survey, 
         bounded_text_add_c(text, ". The status at that site names the command that restores it");
         return;
     }
-    bounded_text_add_c(text,
-                       bounded_text_c(&gone)[0] == '\0'
-                           ? ". If the missing members cannot be brought back, run "
-                           : ". Bring the missing members back if you can. --gone asserts that they are down, and "
-                             "gives up their data, which may be newer; if they still run, you get a split brain. "
-                             "If you are sure, run ");
+    bounded_text_add_c(text, condition_text(&survey->volumes, bounded_text_c(&gone)));
     restore_add_command(text, usher->settings, newest, bounded_text_c(&gone));
 }
 
@@ -280,8 +286,10 @@ const char *restore_advise_in_outage(struct usher *usher, int64_t outage_ms, int
     /* The first condition spares a healthy cluster the read of a file. */
     bool is_due = outage_ms >= LAST_DATA_AFTER_MS &&
                   restore_advice_is_due(&usher->record, outage_ms, observe_election_timeout_ms(usher));
-    const char *advice = is_due ? restore_advice(usher) : "";
+    const char *advice;
 
+    usher->advice.outage_lasts = is_due && restore_advice_outage_lasts(outage_ms, observe_election_timeout_ms(usher));
+    advice = is_due ? restore_advice(usher) : "";
     if (advice[0] != '\0' && now_ms >= *line_at_ms) {
         struct message warning;
 

@@ -378,11 +378,12 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
 
     if (restore_has_quorum(facts))
         return refuse(REASON_RESCUE_NOT_NEEDED);
-    if (rescue.reason == REASON_RESCUE_NOT_NEEDED && set_record_restore_is_pending(facts->local->record))
+    if ((facts->volumes.has_quorum || rescue_has_quorum_of_volumes(&facts->volumes)) &&
+        set_record_restore_is_pending(facts->local->record))
         return refuse(REASON_RESTORE_IN_PROGRESS); /* a quorum's volumes exist: --cancel starts them again */
     if (!is_abandoned(facts) &&
         (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
-        return refuse(rescue.reason);
+        return step(rescue.action == ADMIN_WAIT ? STEP_WAIT : STEP_REFUSE, rescue.reason, NULL);
     if (chosen == facts->members.list.count)
         return refuse(REASON_RESCUE_NOTHING_LEFT);
     return step(chosen == local_index(facts) ? STEP_STAGE : STEP_ELSEWHERE, REASON_RESCUE_NEWEST,
@@ -515,7 +516,7 @@ static struct restore_decision decide_new_restore(const struct restore_facts *fa
     decision = joins                                ? check_join(facts)
                : facts->mode == RESTORE_FROM_VOLUME ? choose_volume(facts)
                                                     : choose_member(facts);
-    if (decision.step == STEP_REFUSE)
+    if (decision.step == STEP_REFUSE || (decision.step == STEP_WAIT && !joins))
         return decision;
     if ((name = find(facts, lacks_space)) != NULL)
         return step(STEP_REFUSE, REASON_RESTORE_NO_SPACE, name);

@@ -99,7 +99,7 @@ struct agent_report {
  * LAST_DATA_AFTER_MS. Zeroed = not reported.
  *
  * That time is part of the protocol between agents, and must not follow the election timeout: readers of every release
- * wait only this long for a report. A report during an election is harmless, since volumes of a quorum forbid a rescue.
+ * wait only this long for a report. A report during an election is harmless, since a rescue waits for the election.
  */
 enum { LAST_DATA_AFTER_MS = 10 * 1000 };
 

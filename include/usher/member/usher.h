@@ -148,6 +148,7 @@ struct usher {
         char text[RESTORE_ADVICE_BYTES];
         int64_t again_at_ms;
         int64_t list_at_ms; /* when the backup location is next listed */
+        bool outage_lasts;  /* see restore_advice_outage_lasts() */
         struct report_wait wait;
         struct taken_snapshot listed; /* the newest snapshot that a listing of the backup location found */
     } advice;                         /* restore_advice.c */

@@ -23,6 +23,7 @@
       "without this member")                                                                                           \
     X(458, ADDRESS_MOVED, "address-moved", "J1",                                                                       \
       "no quorum: this member's peer URL has changed, and the others may use the previous one",                        \
-      "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time")   \
+      "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time. "  \
+      "If the previous addresses are gone for good, run `kubectl usher rescue`, or `etcd-usher rescue` on machines")   \
     X(459, LEAD_COMES_BACK, "lead-comes-back", "Who leads",                                                            \
       "the leader is at another site: transferring the leadership here (--leader-side=ours)", NO_REMEDY)

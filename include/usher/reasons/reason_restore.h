@@ -54,7 +54,9 @@
       "such as a GitOps controller, resets the set record (the agent's state ConfigMap or file)")                      \
     X(254, RESTORE_NO_CLUSTER, "restore-no-cluster", "Restore",                                                        \
       "there is no cluster to replace: the set record is missing or has no cluster ID",                                \
-      "to create a new cluster from a snapshot, set --restore-from (chart: restore.from). If the agents run without "  \
+      "to create a new cluster from a snapshot, set --restore-from (chart: restore.from). If a volume has the data, "  \
+      "`etcd-usher rescue` names it, and `etcd-usher snapshot FILE --from-volume` there makes that snapshot. If the "  \
+      "agents run without "                                                                                            \
       "a set record (a state ConfigMap or file, --set-record), follow docs/without-kubernetes.md, Restore")            \
     X(256, RESTORE_REVISION_LOW, "restore-revision-low", "Restore",                                                    \
       "the restored cluster serves, but at a lower revision than expected",                                            \

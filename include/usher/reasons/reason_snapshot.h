@@ -66,10 +66,10 @@
       "to recover from the quorum loss, run `kubectl usher rescue`, which restores the cluster from that volume "      \
       "(docs/disaster-recovery.md). Without Kubernetes, see docs/without-kubernetes.md")                               \
     X(971, RESCUE_NOT_NEEDED, "rescue-not-needed", "Orders",                                                           \
-      "no rescue is needed: the cluster has a quorum, or enough volumes remain to form one",                           \
-      "start the members that are down; `etcd-usher status` and the log of each show why it does not serve. If a "     \
-      "member will never run "                                                                                         \
-      "again, add --gone=MEMBER to count it as lost; the data on its volume is still considered")                      \
+      "no rescue is needed: the cluster has a quorum, or its members may have one",                                    \
+      "`etcd-usher status` shows why a member does not serve. If etcd rejects the agent, correct that first. If the "  \
+      "outage has just begun, run the command again. If a member hangs, restart it, or add --gone=MEMBER to count it " \
+      "as lost")                                                                                                       \
     X(972, RESCUE_MAY_RETURN, "rescue-may-return", "Orders",                                                           \
       "this member's agent is unreachable, and its volume may have newer data",                                        \
       "start its pod or machine, including the agent. If its volume is permanently lost, add --gone=MEMBER to "        \

@@ -64,7 +64,7 @@ static void members_that_do_not_fit_are_left_out(void **state)
 
 static void an_unknown_or_corrupt_volume_is_not_offered(void **state)
 {
-    voters.count = 0;
+    voters.count = database.member_count = 0;
     assert_false(last_data_decide(&voters, &database, ours, &data));
     set_up(state);
     database.applied_index = 0;

@@ -23,8 +23,8 @@ static const struct row {
     {"EHE", "050", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 2},
     {"EHE", "050", LIVE_UNREACHABLE, ADMIN_READ, REASON_RESCUE_NEWEST, 2},
     {"EHE", "050", LIVE_REACHABLE, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
-    {"HHE", "350", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
-    {"HHS", "350", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
+    {"HHE", "350", LIVE_NO_QUORUM, ADMIN_WAIT, REASON_RESCUE_NOT_NEEDED, 0},
+    {"HHS", "350", LIVE_NO_QUORUM, ADMIN_WAIT, REASON_RESCUE_NOT_NEEDED, 0},
     {"HSE", "300", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 2},
     {"HXE", "300", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 1},
     {"HHEEE", "35000", LIVE_NO_QUORUM, ADMIN_READ, REASON_RESCUE_NEWEST, 2},
@@ -35,7 +35,7 @@ static const struct row {
      3}, /* a learner may have newer data than the last voter, and does not count for the quorum */
     {"Hs", "30", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN,
      2}, /* the learner may have been promoted since */
-    {"Hh", "33", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, 0},
+    {"Hh", "33", LIVE_NO_QUORUM, ADMIN_WAIT, REASON_RESCUE_NOT_NEEDED, 0},
     {"HEs", "300", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_MAY_RETURN, 3},
     {"EEE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_NOTHING_LEFT, 0},
     {"EOE", "000", LIVE_NO_QUORUM, ADMIN_REFUSE, REASON_RESCUE_UNREAD,
@@ -98,6 +98,46 @@ static void each_row_is_decided(void **state)
             fail_msg("%s %s: %s about %llu", row->volumes, row->applied, reason_name(decision.reason),
                      (unsigned long long)decision.target.value);
     }
+}
+
+/* `second` is the response of the second member's etcd. */
+static enum reason decide_after_election(const char *letters, struct endpoint_view second)
+{
+    static struct volume_report volumes[8];
+    static struct set_record record;
+    static struct cluster_view view = {.endpoint_count = 1};
+
+    make(&(struct row){.volumes = letters, .applied = "354"}, volumes, &record);
+    snprintf(volumes[1].url, URL_BYTES, "http://b:2379");
+    view.endpoints[0] = second;
+    facts.live = LIVE_NO_QUORUM;
+    rescue_gather(volumes, 3, &record, &facts);
+    rescue_gather_etcds(volumes, 3, &view, &facts);
+    facts.is_election_over = true;
+    return rescue_decide(&facts).reason;
+}
+
+static void intact_volumes_are_rescued_only_if_no_etcd_may_serve(void **state)
+{
+    static const struct {
+        const char *volumes;
+        struct endpoint_view second;
+        enum reason reason;
+    } cases[] = {
+        {"HHH", {.address = "http://b:2379", .member = {2}}, REASON_RESCUE_NEWEST},
+        {"HHS", {.address = "http://b:2379"}, REASON_RESCUE_MAY_RETURN},
+        {"HHQ", {.address = "http://b:2379"}, REASON_RESCUE_NOT_NEEDED},
+        {"HHH", {.address = "http://c:2379", .member = {2}, .leader = {1}}, REASON_RESCUE_NOT_NEEDED},
+        {"HHH", {.address = "http://b:2379", .access = REASON_ACCESS_TLS_FILES}, REASON_RESCUE_NOT_NEEDED},
+        {"HHH", {.address = "http://stray:2379", .access = REASON_ACCESS_WANTS_TLS}, REASON_RESCUE_NEWEST},
+        {"HHH", {.address = "http://b:2379", .access = REASON_ACCESS_LOGIN}, REASON_RESCUE_NEWEST},
+        {"HHH", {.address = "http://b:2379", .has_quorum = true}, REASON_RESCUE_NOT_NEEDED},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        if (decide_after_election(cases[i].volumes, cases[i].second) != cases[i].reason)
+            fail_msg("case %zu", i);
 }
 
 /* Without a set record, it is unknown which of the two clusters to rescue. */
@@ -307,6 +347,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_row_is_decided),
+        cmocka_unit_test(intact_volumes_are_rescued_only_if_no_etcd_may_serve),
         cmocka_unit_test(volumes_of_two_clusters_are_refused),
         cmocka_unit_test(two_reports_of_one_member_count_once),
         cmocka_unit_test(members_that_joined_later_block_the_rescue),

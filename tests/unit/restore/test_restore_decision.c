@@ -458,7 +458,7 @@ static const struct row {
     {"rescue stages our volume", {rescue, unstaged}, STEP_STAGE, REASON_RESCUE_NEWEST},
     {"rescue in another pod", {rescue, only_third_has_data}, STEP_ELSEWHERE, REASON_RESCUE_NEWEST},
     {"rescue with a quorum", {rescue, healthy}, STEP_REFUSE, REASON_RESCUE_NOT_NEEDED},
-    {"rescue with the volumes of a quorum", {rescue, third_is_equal}, STEP_REFUSE, REASON_RESCUE_NOT_NEEDED},
+    {"rescue with the volumes of a quorum", {rescue, third_is_equal}, STEP_WAIT, REASON_RESCUE_NOT_NEEDED},
     {"rescue with nothing left", {rescue, all_lost}, STEP_REFUSE, REASON_RESCUE_NOTHING_LEFT},
     {"rescue of a volume older than the backup", {rescue, newer_backup}, STEP_REFUSE, REASON_RESTORE_OLDER},
     {"pending: the same", {pending, again}, FOLLOWS},

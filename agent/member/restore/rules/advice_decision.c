@@ -10,6 +10,13 @@ bool restore_advice_is_due(const struct set_record *record, int64_t outage_ms, i
     return outage_ms >= election_over_ms(election_timeout_ms) + REPORT_MS && !set_record_is_restoring(record);
 }
 
+bool restore_advice_outage_lasts(int64_t outage_ms, int64_t election_timeout_ms)
+{
+    enum { START_MS = 30 * 1000 }; /* for the cluster's DNS to drop the pods' previous addresses from its cache */
+
+    return outage_ms >= election_over_ms(election_timeout_ms) + START_MS;
+}
+
 bool restore_advice_awaits_report(struct report_wait *wait, const struct volume_report *volumes, size_t count,
                                   struct cluster_id cluster, int64_t now_ms)
 {

@@ -16,7 +16,7 @@ bool last_data_decide(const struct voters *voters, const struct database_facts *
     const struct member_id *others = voters->is_from_etcd ? voters->learners : database->known;
     size_t other_count = voters->is_from_etcd ? voters->learner_count : database->member_count;
 
-    if (voters->count == 0 || database->applied_index == 0 || member_id_equals(database->corrupt, ours))
+    if (voters->count + other_count == 0 || database->applied_index == 0 || member_id_equals(database->corrupt, ours))
         return false;
     *out = (struct last_data){.applied_index = database->applied_index, .member_count = voters->count};
     for (size_t i = 0; i < voters->count; i++) {
@@ -25,6 +25,6 @@ bool last_data_decide(const struct voters *voters, const struct database_facts *
     }
     for (size_t i = 0; i < other_count && out->member_count < MEMBERS_MAX; i++)
         if (!is_voter(voters, others[i]))
-            out->members[out->member_count++] = (struct last_member){.id = others[i], .is_learner = true};
+            out->members[out->member_count++] = (struct last_member){.id = others[i], .is_learner = voters->count > 0};
     return true;
 }

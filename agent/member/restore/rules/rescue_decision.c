@@ -144,6 +144,43 @@ void rescue_gather(const struct volume_report *volumes, size_t count, const stru
         classify_member(volumes, count, newest != NULL ? newest->cluster : wanted, record, out, i);
 }
 
+/* A login needs a quorum, so it fails in every outage. The read without a token still shows whether there is one. */
+static bool hides_its_state(const struct endpoint_view *endpoint)
+{
+    return endpoint->access != REASON_UNKNOWN && endpoint->access != REASON_ACCESS_LOGIN;
+}
+
+/* An etcd that rejects us does not name its member. The agent at the same address does. */
+static bool may_serve(const struct volume_report *volume, const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &view->endpoints[i];
+        if (member_id_equals(endpoint->member, volume->member) && member_id_is_known(endpoint->leader))
+            return true;
+        if (url_equals(endpoint->address, volume->url) && (endpoint->has_quorum || hides_its_state(endpoint)))
+            return true;
+    }
+    return false;
+}
+
+void rescue_gather_etcds(const struct volume_report *volumes, size_t count, const struct cluster_view *view,
+                         struct rescue_facts *out)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct member *member = member_list_find(&out->list, volumes[i].member);
+        if (member != NULL && may_serve(&volumes[i], view))
+            out->may_serve[member - out->list.members] = true;
+    }
+}
+
+static struct member_id find_serving(const struct rescue_facts *facts)
+{
+    for (size_t i = 0; i < facts->list.count; i++)
+        if (facts->may_serve[i] && !facts->is_gone[i])
+            return facts->list.members[i].id;
+    return (struct member_id){0};
+}
+
 static struct member_id find_by_status(const struct rescue_facts *facts, enum volume_status status)
 {
     for (size_t i = 0; i < facts->list.count; i++)
@@ -170,7 +207,7 @@ static struct member_id find_highest(const struct rescue_facts *facts)
 }
 
 /* A listed learner may have been promoted since its agent last read the list, so the quorum must exist either way. */
-static bool has_quorum_of_volumes(const struct rescue_facts *facts)
+bool rescue_has_quorum_of_volumes(const struct rescue_facts *facts)
 {
     size_t voters = member_list_voter_count(&facts->list), voters_present = 0, listed_present = 0;
 
@@ -193,8 +230,10 @@ struct admin_decision rescue_decide(const struct rescue_facts *facts)
         return admin_decided(ADMIN_REFUSE, REASON_RESTORE_AWAITED);
     if (facts->has_two_clusters)
         return admin_decided(ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS);
-    if (has_quorum_of_volumes(facts))
-        return admin_decided(ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED);
+    if (rescue_has_quorum_of_volumes(facts) && !facts->is_election_over)
+        return admin_decided(ADMIN_WAIT, REASON_RESCUE_NOT_NEEDED);
+    if (rescue_has_quorum_of_volumes(facts) && member_id_is_known(find_serving(facts)))
+        return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, find_serving(facts));
     if (member_id_is_known(unread))
         return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_UNREAD, unread);
     if (member_id_is_known(unresponsive))

@@ -1,0 +1,136 @@
+"""The volumes of a quorum are intact. A rescue proceeds if their members form no quorum, and only then."""
+import json
+import time
+
+import pytest
+from bed import client
+from bed.process import wait_until
+from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, log_of, nothing_changes, put, put_on_disk  # noqa: F401
+from bed.waits import assert_eventually
+from test_restore_outage import advised_command
+from test_tls_and_auth import Authority, enable_auth, login, secret, tls_set  # noqa: F401
+
+pytestmark = pytest.mark.slow
+
+
+def reports_its_volume(pod):
+    return json.loads(pod.probe("/status?own")[1] or "{}").get("last_data")
+
+
+def change_peer_urls(pods):
+    for pod in pods:
+        pod.peer = pod.peer.replace(":2380", ":2480")
+
+
+def test_all_peer_urls_change_and_the_advised_command_takes_the_newest_volume(bed, deploy):
+    pods = bed.set(3)
+    west = deploy(pods).start()
+    put_on_disk(pods, "early")
+    west.lose_nodes(pods[0])
+    assert_eventually(lambda: put_on_disk(pods[1:], "late"), "two members accept a write")
+    original = Cluster.of(pods[1])
+    west.lose_nodes(*pods)
+    change_peer_urls(pods)
+    west.return_nodes(*pods)
+
+    advice = advised_command(pods[0])
+    assert advice[0] == "rescue" and "--gone" not in " ".join(advice)
+    with nothing_changes(west):
+        named = json.loads(west.exec(pods[0], "rescue", "--output=json").stdout)
+        assert named["reason"] == "rescue-newest" and named["pod"] != "etcd-0"
+        assert west.kubectl.usher("rescue", "--gone=etcd-1,etcd-2", "--yes").outcome == (3, "restore-older")
+        unconfirmed = west.kubectl.usher(*advice)
+        assert unconfirmed.outcome == (2, "restore-checked") and "volumes of a quorum are intact, but" in unconfirmed.output
+    assert west.kubectl.usher(*advice, "--yes").outcome == COMPLETE
+    assert_replaced(original, pods, has=["early", "late"])
+
+
+def test_with_tls_and_users_and_without_the_member_state_files(bed, deploy, secret):  # noqa: F811
+    authority = Authority(bed.folder, "ours")
+    pods = tls_set(bed, authority, 2, authority.client("/O=usher"), user="root", password_file=secret)
+    west = deploy(pods).start()
+    put_on_disk(pods, "kept")
+    enable_auth(pods[0])
+    put_on_disk(pods, "authenticated")
+    original = Cluster.of(pods[0])
+    west.lose_nodes(*pods)
+    change_peer_urls(pods)
+    for pod in pods:
+        (pod.data / "usher.json").unlink()
+    west.return_nodes(*pods)
+
+    assert west.kubectl.usher(*advised_command(pods[0]), "--yes").outcome == COMPLETE
+    client.HEADERS_OF.clear()
+    login(pods[0])
+    assert_replaced(original, pods, has=["kept", "authenticated"])
+
+
+def test_a_login_that_fails_for_lack_of_a_quorum_does_not_prevent_it(bed, deploy, secret):  # noqa: F811
+    running, failing = pods = bed.set(2, user="root", password_file=secret)
+    west = deploy(pods).start()
+    enable_auth(running)
+    put_on_disk(pods, "kept")
+    failing.start_etcd = lambda: None
+    failing.etcd.kill()
+    running.sidecar.kill()
+    running.sidecar = None  # the kubelet restarts it, and it has no token
+
+    assert west.kubectl.usher(*advised_command(running), "--dry-run").outcome == (0, "restore-checked")
+
+
+@pytest.mark.versions("3.4", "3.5", "3.6")
+def test_the_last_member_waits_for_the_vote_of_a_removed_one(bed, deploy):
+    """etcd stores the commit of a removal only with the next Raft entry. The agents are stopped, so that they write none."""
+    survivor, removed = pods = bed.set(2)
+    west = deploy(pods).start()
+    put_on_disk(pods, "kept")
+    original = Cluster.of(survivor)
+    for pod in pods:
+        pod.sidecar.kill()
+    bed.remove_member(survivor, removed.member_id)
+    time.sleep(1)  # for etcd's next commit to its database
+    west.lose_nodes(*pods)
+    west.replicas = 1
+    (survivor.data / "usher.json").unlink()  # it still lists two voters, whereas the database lists one
+    west.return_nodes(survivor)
+
+    done = west.kubectl.usher(*advised_command(survivor), "--yes")
+    assert done.outcome == COMPLETE and "volumes of a quorum are intact, but" in done.output
+    assert_replaced(original, [survivor], has=["kept"])
+
+
+def test_a_quorum_that_rejects_the_certificate_of_every_agent_is_not_rescued(bed, deploy):
+    authority = Authority(bed.folder, "ours")
+    pods = tls_set(bed, authority, 2, authority.client("/O=usher"))
+    west = deploy(pods).start()
+    put_on_disk(pods, "kept")
+    original = Cluster.of(pods[0])
+    west.lose_nodes(*pods)
+    foreign = Authority(bed.folder, "foreign").client()
+    for pod in pods:
+        pod.flags |= foreign
+    west.return_nodes(*pods)
+    wait_until(lambda: all(map(reports_its_volume, pods)), "the agents report their volumes, as in an outage")
+    assert_eventually(lambda: Cluster.of(pods[0]) == original, "etcd serves its clients")
+
+    with nothing_changes(west):
+        assert west.kubectl.usher("rescue", "--yes").outcome == (3, "rescue-not-needed")
+        assert json.loads(west.exec(pods[0], "rescue", "--output=json").stdout)["reason"] == "rescue-not-needed"
+    assert not log_of(pods[0], "restore-advice")
+    put(pods[0], "accepted")
+
+
+@pytest.mark.one_version
+def test_a_slow_election_is_awaited(bed, deploy):
+    pods = bed.set(2)
+    west = deploy(pods).start()
+    put_on_disk(pods, "kept")
+    west.lose_nodes(*pods)
+    for pod in pods:
+        pod.etcd_flags = ["--election-timeout=35000", "--initial-election-tick-advance=false"]
+    west.return_nodes(*pods)
+    wait_until(lambda: all(map(reports_its_volume, pods)), "the agents report their volumes, as in an outage")
+
+    with nothing_changes(west):
+        assert west.kubectl.usher("rescue", "--yes").outcome == (3, "rescue-not-needed")
+    put(pods[0], "accepted")
