@@ -14,13 +14,15 @@
     X(454, URL_CORRECTED, "url-corrected", "J3", "updated this member's peer URL in the member list", NO_REMEDY)       \
     X(455, URL_UNREACHABLE, "url-unreachable", "J3",                                                                   \
       "this member's new peer URLs are unreachable, so the member list keeps the previous ones",                       \
-      "set --peer-url to an address at which the other members can reach this one")                                    \
+      "set --peer-url to an address at which the other members can reach this one. It needs the scheme of etcd's "     \
+      "peer listener, and a host that the peer certificate covers")                                                    \
     X(456, URL_TAKEN, "url-taken", "J3", "cannot update this member's peer URL: another member uses the new one",      \
       "correct --peer-url")                                                                                            \
-    X(457, URL_WAITS, "url-waits", "Quorum rule",                                                                      \
-      "postponing the update of this member's peer URL: too few other voters are healthy",                             \
-      "start the other voters. The previous URL still works, and the agent updates it when they form a quorum "        \
-      "without this member")                                                                                           \
+    X(457, URL_WAITS, "url-waits", "J3",                                                                               \
+      "the member list keeps this member's previous peer URL: too few other voters have reached the new one",          \
+      "set --peer-url to the registered URL, or to one that every member resolves. The other voters' agents check "    \
+      "it, so start any that are down. If they cannot, connect to it from each member yourself, and only then run "    \
+      "`etcdctl member update`")                                                                                       \
     X(458, ADDRESS_MOVED, "address-moved", "J1",                                                                       \
       "no quorum: this member's peer URL has changed, and the others may use the previous one",                        \
       "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time. "  \
