@@ -105,8 +105,12 @@ bool admin_step_succeeded(struct admin_command *admin, const struct etcd_answer 
 
 bool admin_remove_member(struct admin_command *admin, struct member_id id)
 {
+    return admin_remove_member_through(admin, usher_some_voter(&admin->usher, id), id);
+}
+
+bool admin_remove_member_through(struct admin_command *admin, const char *address, struct member_id id)
+{
     const struct world *world = admin->world;
-    const char *address = usher_some_voter(&admin->usher, id);
     struct etcd_answer answer = {0};
 
     if (admin->settings->is_dry_run) {

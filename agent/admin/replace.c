@@ -99,18 +99,38 @@ static struct admin_decision decide(const struct admin_command *admin)
     return replace_decide(&facts);
 }
 
+/* Of three voters, a concurrent run can only be removing the other follower. The leader ignores a removed member, so
+ * if each run sends its request through the other's target, only one succeeds. Returns NULL if there is no follower. */
+static const char *other_follower(const struct admin_command *admin, struct member_id target)
+{
+    const struct member_list *list = &admin->usher.view.list;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct member *member = &list->members[i];
+        if (!member->is_learner && admin->facts.health.is_healthy[i] && !member_id_equals(member->id, target) &&
+            !member_id_equals(member->id, admin->facts.leader))
+            return usher_address_of(&admin->usher, member->id);
+    }
+    return NULL;
+}
+
 static bool take(struct admin_command *admin, const struct admin_decision *decision)
 {
     struct run *run = admin->state;
     struct remaining_voters rest = remove_member_remaining_voters(&admin->facts, decision->target);
+    const char *follower = run->lock.is_waived ? other_follower(admin, decision->target) : NULL;
     char text[ADMIN_TEXT_BYTES];
 
     if (decision->action == ADMIN_LOCK)
         return maintenance_lock_acquire(&run->lock, admin);
+    if (!maintenance_lock_confirm(&run->lock, admin))
+        return false;
     if (!admin->is_retry)
         admin_print(admin, "%s %s. Voters until the pod has rejoined: %zu; failures tolerated: %zu",
                     admin->settings->is_dry_run ? "would remove" : "removing",
                     admin_describe_member(admin, decision->target, text), rest.voters, rest.may_fail);
+    if (follower != NULL)
+        return admin_remove_member_through(admin, follower, decision->target);
     return admin_remove_member(admin, decision->target);
 }
 

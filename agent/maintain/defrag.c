@@ -41,7 +41,8 @@ static struct defrag_facts facts_of(const struct admin_command *admin)
                                  .keep = admin->settings->keep_revisions,
                                  .progress = &run->progress,
                                  .free_bytes = run->free_bytes,
-                                 .holds_lock = maintenance_lock_is_fresh(&run->lock, admin)};
+                                 .holds_lock = maintenance_lock_is_fresh(&run->lock, admin),
+                                 .is_lock_waived = run->lock.is_waived};
 }
 
 static struct admin_decision decide(const struct admin_command *admin)
@@ -186,6 +187,29 @@ static void print_result(const struct admin_command *admin, const char *address,
                     sizes_text(status.db_size_bytes, 0, sizes), (double)took_ms / 1000);
 }
 
+/* The poll may be seconds old. If another run has finished a member since, that run is about to pause the next one. */
+static bool sizes_are_unchanged(const struct admin_command *admin)
+{
+    const struct cluster_view *view = &admin->usher.view;
+
+    for (size_t i = 0; i < view->list.count; i++) {
+        const struct endpoint_view *endpoint =
+            cluster_view_find_endpoint(view, admin->facts.cluster, view->list.members[i].id);
+        struct etcd_status status;
+        if (endpoint == NULL || !admin_read_status(admin, endpoint->address, &status) ||
+            status.db_size_bytes != endpoint->db_size_bytes)
+            return false;
+    }
+    return true;
+}
+
+static void simulate_defragmentation(struct cluster_view *view, struct member_id id)
+{
+    for (size_t i = 0; i < view->endpoint_count; i++)
+        if (member_id_equals(view->endpoints[i].member, id))
+            view->endpoints[i].db_size_bytes = -1; /* it cannot be predicted */
+}
+
 /* After any result but success the defragmentation may still be running, so the next poll waits for this member. */
 static bool defragment(struct admin_command *admin, const struct admin_decision *decision)
 {
@@ -198,9 +222,13 @@ static bool defragment(struct admin_command *admin, const struct admin_decision 
 
     if (endpoint == NULL)
         return false;
+    if ((run->lock.is_waived && !sizes_are_unchanged(admin)) || !maintenance_lock_confirm(&run->lock, admin))
+        return false;
     if (!member_id_equals(run->progress.unconfirmed, decision->target))
         print_step(admin, decision, endpoint);
-    if (!admin->settings->is_dry_run) {
+    if (admin->settings->is_dry_run) {
+        simulate_defragmentation(&admin->usher.view, decision->target);
+    } else {
         world->maintenance.defragment(world->self, endpoint->address, deadline_for(admin, endpoint), &answer);
         maintenance_lock_release(&run->lock, admin);
         if (!admin_step_succeeded(admin, &answer)) {

@@ -57,7 +57,6 @@ def jwt_flag(folder):
 
 @pytest.mark.parametrize("tokens", ["simple", pytest.param("jwt", marks=pytest.mark.slow)])
 def test_the_lock_is_respected_with_and_without_a_nospace_alarm(bed, secret, tokens):  # noqa: F811
-    """During the alarm the lock is a role, and a new role invalidates JWT tokens."""
     pods = bed.set(2, user="root", password_file=secret, leave="asked")
     flag = jwt_flag(bed.folder) if tokens == "jwt" else "--auth-token=simple"
     for pod in pods:

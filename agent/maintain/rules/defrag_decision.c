@@ -74,6 +74,31 @@ static const struct member *choose_next(const struct defrag_facts *facts)
     return next;
 }
 
+static bool is_larger(const struct endpoint_view *one, const struct endpoint_view *other)
+{
+    if (one->db_size_bytes != other->db_size_bytes)
+        return one->db_size_bytes > other->db_size_bytes;
+    return one->member.value < other->member.value;
+}
+
+/* Without a lock, the choice must not depend on a run's own progress or on the leader: concurrent runs then pause the
+ * same voter. If the largest file is a defragmented one, the smaller ones have nothing to reclaim. */
+static const struct member *choose_largest(const struct defrag_facts *facts)
+{
+    const struct cluster_view *view = facts->observed->view;
+    const struct endpoint_view *largest = NULL;
+
+    for (size_t i = 0; i < view->list.count; i++) {
+        const struct member *member = &view->list.members[i];
+        const struct endpoint_view *endpoint = cluster_view_find_endpoint(view, facts->observed->cluster, member->id);
+        if (endpoint != NULL && !member->is_learner && (largest == NULL || is_larger(endpoint, largest)))
+            largest = endpoint;
+    }
+    if (largest == NULL || is_done(facts->progress, largest->member))
+        return NULL;
+    return member_list_find(&view->list, largest->member);
+}
+
 /* True if defragmentation would gain little. During a NOSPACE alarm etcd does not update the size in use, and an
  * unknown gain counts as worthwhile. */
 static bool has_little_to_reclaim(const struct cluster_view *view, const struct endpoint_view *endpoint)
@@ -144,7 +169,6 @@ static struct admin_decision judge(const struct defrag_facts *facts, const struc
     case QUORUM_ALLOWED:
         if (!facts->holds_lock) /* also for the transfer: another run may be about to pause the new leader */
             return admin_decided(ADMIN_LOCK, REASON_SHRINK_LOCK);
-        /* All other members are done or skipped, so the new leader will not have to transfer the leadership again. */
         if (member_id_equals(observed->leader, member->id))
             return admin_replace_leader(observed, REASON_SHRINK_LEADER_LAST);
         return admin_decided_for(ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, member->id);
@@ -174,7 +198,7 @@ struct admin_decision defrag_decide(const struct defrag_facts *facts)
         return decision;
     if (!facts->progress->history_is_settled)
         return decide_compaction(facts);
-    next = choose_next(facts);
+    next = facts->is_lock_waived || admin_has_alarm(view, ALARM_NO_SPACE) ? choose_largest(facts) : choose_next(facts);
     if (next == NULL)
         return admin_decided(ADMIN_DONE,
                              admin_has_alarm(view, ALARM_NO_SPACE) ? REASON_SHRINK_DONE_ALARM : REASON_SHRINK_DONE);

@@ -23,6 +23,7 @@ struct defrag_facts {
     const struct defrag_progress *progress;
     const int64_t *free_bytes; /* on each member's volume, by index in the list; -1, or NULL for all, = unknown */
     bool holds_lock;           /* taken before `observed` was polled */
+    bool is_lock_waived;       /* etcd grants no lease, so other runs may hold the lock too */
 };
 
 /* Returns the next step. The caller must record SKIP, COMPACT, RECOUNT and DEFRAGMENT in the progress, and poll

@@ -124,6 +124,8 @@ void admin_print(const struct admin_command *admin, const char *format, ...) USH
 bool admin_step_succeeded(struct admin_command *admin, const struct etcd_answer *answer);
 /* Removes the member through another voter, or simulates that for --dry-run. True if it is gone, or already was. */
 bool admin_remove_member(struct admin_command *admin, struct member_id id);
+/* The same, through the voter at `address`. Fails if that is NULL. */
+bool admin_remove_member_through(struct admin_command *admin, const char *address, struct member_id id);
 
 /* --- --output=json: progress goes to standard error, and one JSON line reports the result --- */
 bool admin_wants_json(const struct admin_command *admin);

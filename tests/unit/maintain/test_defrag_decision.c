@@ -214,6 +214,9 @@ static void alarms_change_the_decision(void **state)
     view.endpoints[1].no_space.count = 1;
     check(&no_options, &done, ADMIN_DONE, REASON_SHRINK_DONE_ALARM, 0);
     set_member(1, MOSTLY_USED); /* the size in use is not updated during the alarm */
+    view.endpoints[1].db_size_bytes++;
+    check(&no_options, &(struct defrag_progress){SETTLED, .done_count = 1, .done = {{2}}}, ADMIN_DONE,
+          REASON_SHRINK_DONE_ALARM, 0);
     check(&no_options, &settled, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2);
     view.endpoints[1].is_corrupt = true;
     check(&no_options, &fresh, ADMIN_REFUSE, REASON_SHRINK_CORRUPT, 0);
@@ -304,6 +307,7 @@ static void every_remaining_voter_needs_space_before_any_is_paused(void **state)
     view.endpoints[0].no_space.count = 1; /* a recount needs a write, which the alarm prevents */
     check(&facts, &uncounted, ADMIN_REFUSE, REASON_SHRINK_NO_SPACE, 3);
     set_member(2, LEARNER);
+    view.endpoints[1].db_size_bytes++;
     check(&facts, &settled, ADMIN_DEFRAGMENT, REASON_SHRINK_NEXT, 2);
 }
 

@@ -28,8 +28,8 @@ static struct {
     enum etcd_refusal refusal;    /* the response to the next compaction */
     bool is_stale;                /* member 2 reports a stale size in use */
     bool has_no_space, has_lease; /* etcd's state, for the lock */
-    bool is_raced;                /* another run adds its role just before this one */
-    char role[64], other_role[64];
+    bool is_raced;                /* another run adds its role after this one has polled */
+    char other_role[64];
     int64_t free_bytes[3]; /* 0 = no agent answers */
 } mock;
 
@@ -117,8 +117,7 @@ static void defragment(void *self, const char *address, struct deadline deadline
 
     (void)self;
     log_call("D", endpoint->member.value);
-    assert_true(fake->view.list.count == 1 || mock.has_lease != (mock.role[0] != '\0'));
-    assert_string_equal(mock.other_role, "");
+    assert_true(fake->view.list.count == 1 || mock.has_lease != mock.has_no_space);
     mock.allowed_ms = deadline_left_ms(deadline);
     *out = (struct etcd_answer){.outcome = fails ? CALL_UNKNOWN : CALL_OK, .message = "no answer in time"};
     if (!fails || mock.completes_anyway)
@@ -138,6 +137,8 @@ static void statuses(void *self, const char *const *addresses, size_t count, str
     assert_int_equal(count, 1);
     out->db_size_bytes = fake->view.endpoints[index_of(addresses[0])].db_size_bytes;
     known[0] = true;
+    if (mock.is_raced)
+        snprintf(mock.other_role, sizeof mock.other_role, OTHER_ROLE);
 }
 
 static void move_leader(void *self, const char *address, struct member_id to, struct deadline deadline,
@@ -152,7 +153,7 @@ static void move_leader(void *self, const char *address, struct member_id to, st
     *out = (struct etcd_answer){.outcome = CALL_OK};
 }
 
-static const char *change_lock(const char *path, const char *body)
+static const char *change_lock(const char *path)
 {
     if (strcmp(path, "/v3/lease/grant") == 0) {
         if (mock.has_no_space || mock.has_lease)
@@ -160,15 +161,8 @@ static const char *change_lock(const char *path, const char *body)
         mock.has_lease = true;
     } else if (strcmp(path, "/v3/kv/lease/revoke") == 0) {
         mock.has_lease = false;
-    } else if (strcmp(path, "/v3/auth/role/add") == 0) {
-        assert_int_equal(sscanf(body, "{\"name\":\"%63[^\"]", mock.role), 1);
-        snprintf(mock.other_role, sizeof mock.other_role, "%s", mock.is_raced ? OTHER_ROLE : "");
-        mock.is_raced = false;
-    } else if (strcmp(path, "/v3/auth/role/delete") == 0 && strstr(body, OTHER_ROLE) != NULL) {
-        log_call("X", 0);
-        mock.other_role[0] = '\0';
-    } else if (strcmp(path, "/v3/auth/role/delete") == 0) {
-        mock.role[0] = '\0';
+    } else if (strstr(path, "/v3/auth/") != NULL) {
+        assert_string_equal(path, "/v3/auth/role/list");
     }
     return NULL;
 }
@@ -176,8 +170,9 @@ static const char *change_lock(const char *path, const char *body)
 static void raw_request(void *self, const char *address, const char *path, const char *body, struct deadline deadline,
                         struct plain_response *out)
 {
-    const char *error = change_lock(path, body);
+    const char *error = change_lock(path);
 
+    (void)body;
     (void)self;
     (void)address;
     (void)deadline;
@@ -186,8 +181,8 @@ static void raw_request(void *self, const char *address, const char *path, const
     if (error != NULL)
         assert_true(bounded_text_printf(&out->text, "{\"message\":\"%s\"}", error));
     else
-        assert_true(bounded_text_printf(&out->text, "{\"header\":{},\"TTL\":\"%d\",\"roles\":[\"root\",\"%s\",\"%s\"]}",
-                                        mock.has_lease ? 30 : -1, mock.role, mock.other_role));
+        assert_true(bounded_text_printf(&out->text, "{\"header\":{},\"TTL\":\"%d\",\"roles\":[\"root\",\"%s\"]}",
+                                        mock.has_lease ? 30 : -1, mock.other_role));
 }
 
 static void free_space(void *self, const struct member_list *list, struct deadline deadline,
@@ -240,7 +235,6 @@ static void expect(enum usher_exit exit, const char *log, const char *expected_t
     if (result != exit || strcmp(mock.log, log) != 0 ||
         (strstr(mock.output, expected_text) == NULL && strstr(err.text, expected_text) == NULL))
         fail_msg("%d, \"%s\" instead of \"%s\"; output:\n%s%s", (int)result, mock.log, log, mock.output, err.text);
-    assert_string_equal(mock.role, "");
     memset(&mock, 0, sizeof mock);
 }
 
@@ -364,15 +358,27 @@ static void the_lease_of_another_run_is_respected(void **state)
     expect(USHER_EXIT_TIMEOUT, "", "another `defrag` or `replace` holds the lock");
 }
 
-static void an_abandoned_role_is_deleted_after_the_ttl(void **state)
+static void an_abandoned_role_is_ignored_after_the_ttl(void **state)
 {
     (void)state;
     fake->settings.timeout_ms = 29 * 1000;
     snprintf(mock.other_role, sizeof mock.other_role, OTHER_ROLE);
     expect(USHER_EXIT_TIMEOUT, "", "holds the lock");
-    fake->settings.timeout_ms = 0;
+    fake->view.endpoints[1].db_size_bytes++;
     mock.has_no_space = mock.is_raced = true;
-    expect(USHER_EXIT_DONE, "X0 D2 D3 M2 D1", "holds the lock");
+    expect(USHER_EXIT_TIMEOUT, "", "holds the lock");
+    fake->settings.timeout_ms = 0;
+    snprintf(mock.other_role, sizeof mock.other_role, OTHER_ROLE);
+    expect(USHER_EXIT_DONE, "D2 D3 M2 D1", "holds the lock");
+}
+
+static void without_a_lease_the_largest_file_comes_first(void **state)
+{
+    (void)state;
+    mock.has_no_space = true;
+    fake->view.endpoints[2].db_size_bytes += 2;
+    fake->view.endpoints[1].db_size_bytes += 1;
+    expect(USHER_EXIT_DONE, "D3 D2 M2 D1", "");
 }
 
 int main(void)
@@ -390,7 +396,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_timeout_grows_with_the_database_size, set_up, tear_down),
         cmocka_unit_test_setup_teardown(free_space_is_checked_before_the_first_step, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_lease_of_another_run_is_respected, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_abandoned_role_is_deleted_after_the_ttl, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_abandoned_role_is_ignored_after_the_ttl, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(without_a_lease_the_largest_file_comes_first, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
