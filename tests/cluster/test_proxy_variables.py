@@ -86,3 +86,29 @@ def test_a_member_that_restarts_with_a_proxy_names_it(bed, names, proxy):  # noq
 
     assert "HTTP_PROXY" in warning and "NO_PROXY" in warning
     assert not list(pods[2].data.glob("usher-archive-*")) and len(bed.members(pods[0])) == 3
+
+
+def test_a_former_member_is_checked_like_a_new_one(bed, names, proxy):  # noqa: F811
+    """The voters got their proxy after the scale-down, and their NO_PROXY lists only themselves."""
+    *voters, former = pods = named_set(bed, names, 3, leave="asked")
+    former.flags["leave"] = "always"
+    grow(bed, names, pods)
+    former.stop()
+
+    def restart_voters(*exempt):
+        for pod in voters:
+            pod.stop(hook=False)
+            use_proxy(pod, proxy, *exempt)
+            pod.start_and_wait()
+            wait_until(lambda: json.loads(pod.probe("/status")[1])["etcd_proxy"], "the agent reports the variables")
+
+    restart_voters(*voters)
+    former.new_life()
+    refused = former.init()
+
+    assert refused.returncode == 3 and f"--ignore-checks={REASON}" in refused.stderr
+    bed.check(voters)
+
+    restart_voters(*pods)
+    former.start_and_wait()
+    bed.check(pods)

@@ -100,4 +100,5 @@
     X(174, PEER_URL_PROXIED, "peer-url-proxied", "J10",                                                                \
       "etcd would reach a peer through an HTTP proxy, and exits if that answers 403",                                  \
       "add the peers' domain to NO_PROXY for every member's etcd, and restart those members. A rollout waits for a "   \
-      "pod that has not joined, so first undo the scale-up that created it")
+      "pod that has not joined, so first undo the scale-up that created it. If the proxy forwards to every member, "   \
+      "set --ignore-checks=peer-url-proxied")

@@ -244,21 +244,10 @@ bool join_object_to_etcd(const struct join_facts *facts, struct join_decision *o
     return facts->etcd_is_tried && wait_for(facts, NULL, REASON_ETCD_IS_TRIED, JOIN_TRIED_AGAIN_MS, out);
 }
 
-/* The voters have had a peer at our URL, and kept running. A single voter may have got its variables since. */
-static bool replaces_a_member(const struct join_facts *facts)
-{
-    bool was_member =
-        facts->record != NULL && member_id_is_known(set_record_slot(facts->record, facts->settings.slot_name));
-
-    return facts->since_our_removal_ms >= 0 || (was_member && member_list_voter_count(&facts->view->list) > 1);
-}
-
-/* A voter that dials us through a proxy exits if the proxy answers 403, and so does our etcd. A replacement is not
- * refused, because that would leave the cluster a voter short. */
+/* A voter that dials us through a proxy exits if the proxy answers 403, and so does our etcd. */
 static bool a_proxy_applies(const struct join_facts *facts, struct join_decision *out)
 {
-    return facts->proxied.variable[0] != '\0' && !replaces_a_member(facts) &&
-           refuse(facts, REASON_PEER_URL_PROXIED, out);
+    return facts->proxied.variable[0] != '\0' && refuse(facts, REASON_PEER_URL_PROXIED, out);
 }
 
 bool join_object_to_add(const struct join_facts *facts, struct join_decision *out)
