@@ -283,6 +283,9 @@ static bool apply_start(struct usher *usher, const struct join_decision *decisio
 
     if (decision->used_permit.kind == PERMIT_START && !apply_drop_permit(usher, &decision->used_permit, err))
         return usher_error_wrap(err, "the start= permit is not used, because it cannot be removed first");
+    if (decision->used_permit.kind == PERMIT_START && usher->state_file.rollback.lists_member &&
+        !apply_state_clear_rollback(usher, err))
+        return false;
     if (!apply_plan(usher, decision, err))
         return false;
     save_state_at_start(usher);
@@ -325,6 +328,8 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
     case JOIN_START:
     case JOIN_START_JOINING: return apply_start(usher, decision, err) ? APPLY_DONE : APPLY_FAILED;
     case JOIN_WAIT:
+        if (decision->reason == REASON_CLUSTER_IS_OLDER)
+            apply_state_rollback(usher, usher->facts.rollback);
         if ((decision->reason == REASON_RECORD_HAS_CLUSTER || decision->reason == REASON_NO_QUORUM_WAIT ||
              decision->reason == REASON_QUORUM_LOST || decision->reason == REASON_WAIT_FOR_CLUSTER) &&
             !apply_record_empty(usher, err))

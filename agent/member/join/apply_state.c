@@ -74,6 +74,34 @@ bool apply_state_left(struct usher *usher, struct cluster_id cluster, struct mem
     return apply_state(usher, err);
 }
 
+static bool write_rollback(struct usher *usher, struct rollback rollback, struct usher_error *err)
+{
+    struct rollback stored = usher->state_file.rollback;
+
+    usher->state_file.rollback = rollback;
+    if (apply_state(usher, err))
+        return true;
+    usher->state_file.rollback = stored;
+    return false;
+}
+
+void apply_state_rollback(struct usher *usher, struct rollback rollback)
+{
+    const struct rollback *stored = &usher->state_file.rollback;
+    bool is_stored = join_rollback_is_about(stored, rollback.cluster, rollback.member) &&
+                     (stored->lists_member || !rollback.lists_member);
+    struct usher_error err = {0};
+
+    if (member_id_is_known(rollback.member) && !is_stored && !write_rollback(usher, rollback, &err))
+        log_failure(LOG_LEVEL_ERROR, &err,
+                    "cannot record that the running members have older data, so their next writes may hide it");
+}
+
+bool apply_state_clear_rollback(struct usher *usher, struct usher_error *err)
+{
+    return !member_id_is_known(usher->state_file.rollback.member) || write_rollback(usher, (struct rollback){0}, err);
+}
+
 bool apply_state_members(struct usher *usher, struct member_id ours, bool was_voter, struct usher_error *err)
 {
     apply_state_set_members(usher, ours);

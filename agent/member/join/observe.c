@@ -73,6 +73,7 @@ static void fill_volume_facts(struct usher *usher)
     volume->left.member = state->left.member;
     volume->join_record.cluster = state->join_record.cluster;
     volume->join_record.member = state->join_record.member;
+    volume->rollback = state->rollback;
     volume->cluster = state->cluster;
     if (!(state->nonce_was_used && volume_cluster_is_forgotten(&usher->record, state->cluster))) {
         snprintf(volume->nonce, sizeof volume->nonce, "%s", state->nonce);
@@ -146,6 +147,7 @@ void observe_disk(struct usher *usher)
     usher->observed.wal_problem.text[0] = usher->observed.state_file_problem.text[0] = '\0';
     observe_wal(usher);
     facts->database = (struct database_facts){0};
+    facts->rollback = (struct rollback){0};
     if (facts->wal.state == WAL_IDS)
         data_read_facts(settings->data_dir, &facts->database);
     facts->remains_hold_keys = facts->wal.state == WAL_REMAINS ? data_holds_keys(settings->data_dir) : TRI_UNKNOWN;
@@ -334,9 +336,7 @@ void observe_join(struct usher *usher)
     fill_volume_facts(usher); /* forgotten clusters are known now */
     observe_restore_request(usher);
     observe_cluster(usher, poll_deadline(usher));
-    /* A member reports its index before its linearizable read, so just after our stop it may lack our last entry. */
-    if (join_cluster_is_older(facts))
-        observe_cluster(usher, deadline_earlier(usher->observed.start_by, deadline_in_ms(CLUSTER_POLL_MS)));
+    facts->rollback = observe_rollback(usher, facts->wal.cluster, facts->wal.member, facts->database.applied_index);
     facts->has_own_list = false;
     observe_here(usher);
     observe_restored_cluster(usher);

@@ -96,6 +96,19 @@ static void apply_decision(struct data_memory *memory, const struct iteration *i
     iteration_again_in(iteration, 1); /* the join decision now treats it as a lost volume */
 }
 
+/* Otherwise etcd would retry until the cluster's log has grown past ours. The join decision takes over: it looks for
+ * the proof, and starts etcd again if the members only lagged. */
+static void hold_newer_data(const struct iteration *iteration)
+{
+    struct usher_error err = {0};
+
+    if (apply_hold(iteration->usher, PLAN_HOLD, REASON_CLUSTER_IS_OLDER, reason_sentence(REASON_CLUSTER_IS_OLDER),
+                   &err))
+        iteration_again_in(iteration, 1);
+    else
+        log_failure(LOG_LEVEL_ERROR, &err, "cannot update the start plan to keep etcd stopped");
+}
+
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct data_memory *memory = own;
@@ -131,6 +144,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     report_decision(memory, iteration, &decision, log_tail);
     if (decision.action == JOIN_ARCHIVE || decision.action == JOIN_DROP)
         apply_decision(memory, iteration, &decision);
+    else if (decision.reason == REASON_CLUSTER_IS_OLDER)
+        hold_newer_data(iteration);
 }
 
 const struct sidecar_task task_data = {run_iteration, NULL, sizeof(struct data_memory)};

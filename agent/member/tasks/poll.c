@@ -4,6 +4,7 @@
 #include "usher/cluster/member_health.h"
 #include "usher/cluster/quorum.h"
 #include "usher/cluster/record_restore.h"
+#include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/sidecar.h"
 #include "usher/util/log.h"
@@ -262,13 +263,19 @@ static uint64_t own_applied_index(const struct sidecar *sidecar)
 /* J4: if the members that do not list ours run on older data, our member was not removed. */
 static bool cluster_may_be_older(struct sidecar *sidecar)
 {
-    const struct cluster_view *view = &sidecar->usher.view;
+    const struct iteration *iteration = &sidecar->iteration;
+    struct usher *usher = &sidecar->usher;
     uint64_t ours = own_applied_index(sidecar);
+    /* The proof needs an index from before this poll. A restore may have lowered ours since. */
+    uint64_t earlier = sidecar->poll.unlisted_index < ours ? sidecar->poll.unlisted_index : ours;
     struct message message;
 
-    if (!cluster_view_is_older(view, ours)) {
+    apply_state_rollback(usher, observe_rollback(usher, iteration->cluster, iteration->id, earlier));
+    sidecar->poll.unlisted_index = ours;
+    if (!cluster_view_is_older(&usher->view, ours) &&
+        !join_rollback_is_about(&usher->state_file.rollback, iteration->cluster, iteration->id)) {
         sidecar->poll.older_cluster_polls = 0;
-        return cluster_view_may_be_older(view, ours);
+        return cluster_view_may_be_older(&usher->view, ours);
     }
     /* Log only in the second consecutive iteration: a member reports its index before its linearizable read, and may
      * not have applied our removal yet. */
@@ -277,6 +284,16 @@ static bool cluster_may_be_older(struct sidecar *sidecar)
         log_message(LOG_LEVEL_ERROR, reason_name(REASON_CLUSTER_IS_OLDER), &message);
     }
     return true;
+}
+
+/* Call this if a quorum lists our member. That quorum does not run on the old copies that lacked it. */
+static void forget_older_cluster(struct sidecar *sidecar)
+{
+    struct usher_error err = {0};
+
+    sidecar->poll.unlisted_index = 0;
+    if (!sidecar->usher.state_file.rollback.lists_member && !apply_state_clear_rollback(&sidecar->usher, &err))
+        log_failure(LOG_LEVEL_WARN, &err, "cannot remove the rollback mark, will retry");
 }
 
 static void update_membership(struct sidecar *sidecar, int64_t began_ms)
@@ -293,6 +310,8 @@ static void update_membership(struct sidecar *sidecar, int64_t began_ms)
         sidecar->iteration.membership = MEMBERSHIP_UNKNOWN;
         return;
     }
+    if (ours != NULL)
+        forget_older_cluster(sidecar);
     sidecar->iteration.list_read_at_ms = began_ms;
     sidecar->iteration.membership = ours == NULL       ? MEMBERSHIP_NONE
                                     : ours->is_learner ? MEMBERSHIP_LEARNER

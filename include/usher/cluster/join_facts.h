@@ -58,6 +58,14 @@ enum data_dir_state {
     DATA_DIR_UNLISTED,      /* there is no WAL, and a directory that may hold a WAL or an archive cannot be listed */
 };
 
+/* Proof that a quorum of `cluster` lacked entries that the data of `member` has applied: those members run on old
+ * copies. Their log soon grows past ours, and then nothing shows that the histories differ. Zeroed = no proof. */
+struct rollback {
+    struct cluster_id cluster;
+    struct member_id member;
+    bool lists_member; /* they know the member, and so would append their history to its log */
+};
+
 /* The member state that is stored on this volume, in usher.json. */
 struct volume_facts {
     enum tri is_readable;      /* TRI_NO: the file exists but is unreadable, so a bootstrap or ADD must wait */
@@ -71,6 +79,7 @@ struct volume_facts {
         struct cluster_id cluster;
         struct member_id member;
     } join_record;
+    struct rollback rollback;  /* the rollback mark */
     struct cluster_id cluster; /* the cluster in which its member last ran; 0 = none */
     char nonce[NONCE_BYTES];   /* of our own bootstrap; empty = none */
     bool nonce_was_used;       /* a WAL has been seen since the nonce was written */
@@ -161,6 +170,7 @@ struct join_facts {
     enum data_dir_state data_dir_state; /* G3 */
     struct wal_facts wal;
     struct database_facts database; /* WAL_IDS */
+    struct rollback rollback;       /* as proven by this observation; decisions use the mark in `volume` */
     enum wal_compat log;            /* WAL_IDS, for an etcd of 3.6 or newer */
     enum tri has_v2_keys; /* the members have v2 keys; queried only before etcd 3.6 or later is added to 3.5 members */
     struct volume_facts volume;

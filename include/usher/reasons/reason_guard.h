@@ -81,8 +81,9 @@
       "this volume is an outdated single-member copy: removing its member to rejoin as a new one", NO_REMEDY)          \
     X(119, CLUSTER_IS_OLDER, "cluster-is-older", "J4",                                                                 \
       "the running members have older data than this volume, which is left unchanged",                                 \
-      "if they were rolled back on purpose, grant the permit archive=ID to archive this data and rejoin (a one-time "  \
-      "approval: docs/troubleshooting.md). Otherwise stop them, and start the members whose volumes are up to date")   \
+      "to keep their data, grant the permit archive=ID (a one-time approval): this pod then rejoins. To keep this "    \
+      "data, save it with `etcd-usher snapshot FILE --from-volume`, and restore that file. Grant start=ID only "       \
+      "once the old copies are permanently stopped (docs/disaster-recovery.md)")                                       \
     X(120, START_UNSEEN, "start-unseen", "J1",                                                                         \
       "no quorum is reachable: starting etcd on its existing data so that the cluster can recover", NO_REMEDY)         \
     X(121, DEAD_DATA_WAITS, "dead-data-waits", "J2",                                                                   \

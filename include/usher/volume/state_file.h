@@ -2,6 +2,7 @@
  * completely and durably each time (mode 0640). */
 #pragma once
 
+#include "usher/cluster/join_facts.h"
 #include "usher/cluster/set_record.h"
 #include "usher/util/error.h"
 
@@ -11,6 +12,7 @@ struct state_file {
         struct cluster_id cluster;
         struct member_id member;
     } join_record, left;
+    struct rollback rollback;
     char nonce[NONCE_BYTES];
     bool nonce_was_used;
     bool is_stopped_for_restore; /* see struct volume_facts */

@@ -151,6 +151,21 @@ static void removed_volume_is_full(struct bench *b)
     removed_no_space(b), b->facts.free_bytes = 0, b->view.endpoints[0].db_size_bytes = 1;
 }
 
+static void rollback_mark(struct bench *b, bool lists_member)
+{
+    b->facts.volume.rollback = (struct rollback){{BENCH_CLUSTER}, {BENCH_OURS}, lists_member};
+}
+static void overtaken(struct bench *b) { data(b), rollback_mark(b, true); }
+static void overtaken_start_permit(struct bench *b) { overtaken(b), bench_permit(b, "start=a0"); }
+static void overtaken_both_permits(struct bench *b) { overtaken(b), bench_permit(b, "start=a0,archive=a0"); }
+static void overtaken_and_unlisted(struct bench *b) { removed(b), rollback_mark(b, false); }
+static void old_copies_are_down(struct bench *b) { data_unreachable(b), rollback_mark(b, true); }
+static void old_copies_are_down_permit(struct bench *b) { old_copies_are_down(b), bench_permit(b, "start=a0"); }
+static void old_copies_without_us_are_down(struct bench *b) { data_unreachable(b), rollback_mark(b, false); }
+static void listed_by_the_newer_members(struct bench *b) { data(b), rollback_mark(b, false); }
+static void rollback_of_another_member(struct bench *b) { overtaken(b), b->facts.volume.rollback.member.value++; }
+static void rollback_of_another_cluster(struct bench *b) { overtaken(b), b->facts.volume.rollback.cluster.value++; }
+
 static const struct join_case cases[] = {
     CASE(data, START, START_LISTED, 0xa0, 0xc1, ""),
     CASE(data_unreachable, START, START_UNSEEN, 0xa0, 0xc1, ""),
@@ -184,6 +199,16 @@ static const struct join_case cases[] = {
     CASE(newer_than_all, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(newer_than_all_permit, ARCHIVE, ARCHIVE_BY_PERMIT, 0xa0, 0xc1, "archive=a0"),
     CASE(missing_from_older_cluster, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
+    CASE(overtaken, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
+    CASE(overtaken_start_permit, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
+    CASE(overtaken_both_permits, ARCHIVE, ARCHIVE_BY_PERMIT, 0xa0, 0xc1, "archive=a0"),
+    CASE(overtaken_and_unlisted, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
+    CASE(old_copies_are_down, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
+    CASE(old_copies_are_down_permit, START, START_UNSEEN, 0xa0, 0xc1, "start=a0"),
+    CASE(old_copies_without_us_are_down, START, START_UNSEEN, 0xa0, 0xc1, ""),
+    CASE(listed_by_the_newer_members, START, START_LISTED, 0xa0, 0xc1, ""),
+    CASE(rollback_of_another_member, START, START_LISTED, 0xa0, 0xc1, ""),
+    CASE(rollback_of_another_cluster, START, START_LISTED, 0xa0, 0xc1, ""),
     CASE(missing_without_any_index, WAIT, FACTS_INCOMPLETE, 0xa0, 0xc1, ""),
     CASE(missing_from_older_cluster_permit, ARCHIVE, ARCHIVE_BY_PERMIT, 0xa0, 0xc1, "archive=a0"),
     CASE(removed_later, MARK_LEFT, MARK_LEFT, 0xa0, 0xc1, ""),

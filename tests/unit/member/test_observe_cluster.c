@@ -8,7 +8,6 @@
 
 #include <cmocka.h>
 
-#include "bolt_bench.h"
 #include "fake_world.h"
 #include "log_bench.h"
 #include "scratch.h"
@@ -164,29 +163,38 @@ static void a_failed_poll_clears_the_previous_state(void **state)
     log_bench_end();
 }
 
-static bool catches_up(void *self, const struct poll_request *request, struct deadline deadline,
-                       struct cluster_view *out, struct usher_error *err)
+static struct etcd_status later_status;
+
+static void report_later_status(void *self, struct member_query *queries, size_t count, struct deadline deadline)
 {
-    (void)request;
-    (void)deadline;
-    (void)err;
-    *out = fake.view;
-    out->endpoints[1].raft_index = 3 + ++((struct fake_world *)self)->polls;
-    return true;
+    (void)self, (void)deadline;
+    for (size_t i = 0; i < count; i++) {
+        queries[i].responded = TRI_YES;
+        queries[i].status = later_status;
+    }
 }
 
-/* Right after our etcd stops, the other members may not have our last entry yet. They are polled again at once, so that
- * the restart is not delayed. */
-static void a_briefly_lagging_cluster_is_polled_again(void **state)
+/* We have applied entry 5. In the poll, member 2 reported index 4. */
+static bool proves_rollback(uint64_t cluster, uint64_t member, uint64_t later_index)
+{
+    later_status = (struct etcd_status){.cluster = {cluster}, .member = {member}, .raft_index = later_index};
+    fake.world.etcd.ask = report_later_status;
+    usher.view = fake.view;
+    usher.view.endpoints[1].raft_index = 4;
+    return observe_rollback(&usher, fake.view.cluster, (struct member_id){1}, 5).lists_member;
+}
+
+static void only_an_index_from_after_the_read_proves_a_rollback(void **state)
 {
     (void)state;
-    scratch_lay_member(fake.settings.data_dir);
-    fake.world.etcd.poll = catches_up;
-    bolt_lay_applied(fake.settings.data_dir, 5);
-    observe_join(&usher);
-    assert_int_equal(fake.polls, 2);
-    observe_join(&usher);
-    assert_int_equal(fake.polls, 3);
+    assert_true(proves_rollback(FAKE_CLUSTER, 2, 4));
+    assert_false(proves_rollback(FAKE_CLUSTER, 2, 0));
+    assert_false(proves_rollback(FAKE_CLUSTER, 9, 4));
+    assert_false(proves_rollback(OTHER_CLUSTER, 2, 4));
+    assert_true(cluster_view_is_older(&usher.view, 5));
+
+    assert_false(proves_rollback(FAKE_CLUSTER, 2, 5));
+    assert_false(cluster_view_is_older(&usher.view, 5)); /* so a restart is not delayed */
 }
 
 int main(void)
@@ -198,6 +206,6 @@ int main(void)
                                               TEST(members_missing_from_the_poll_are_queried_for_health),
                                               TEST(an_ignored_endpoint_is_logged),
                                               TEST(a_failed_poll_clears_the_previous_state),
-                                              TEST(a_briefly_lagging_cluster_is_polled_again)};
+                                              TEST(only_an_index_from_after_the_read_proves_a_rollback)};
     return cmocka_run_group_tests_name("observe_cluster", tests, NULL, NULL);
 }

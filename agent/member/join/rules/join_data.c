@@ -33,14 +33,32 @@ static bool record_knows_more(const struct join_facts *facts)
     return false;
 }
 
-/* J1, J2: no linearizable list is available. A start never waits for the cluster, or a full outage would never end. The
- * exception is data whose member a linearizable list has shown as removed. */
+bool join_rollback_is_about(const struct rollback *rollback, struct cluster_id cluster, struct member_id member)
+{
+    return cluster_id_equals(rollback->cluster, cluster) && member_id_equals(rollback->member, member);
+}
+
+static bool has_rollback_mark(const struct join_facts *facts)
+{
+    return join_rollback_is_about(&facts->volume.rollback, facts->wal.cluster, facts->wal.member);
+}
+
+/* Old copies that do not list our member never replicate to it, so they cannot harm its etcd. */
+static bool old_copies_list_us(const struct join_facts *facts)
+{
+    return has_rollback_mark(facts) && facts->volume.rollback.lists_member;
+}
+
+/* J1, J2: no linearizable list is available. A start waits only on earlier evidence against this data or its peers,
+ * because otherwise a full outage would never end. */
 static struct join_decision start_without_list(const struct join_facts *facts)
 {
     if (join_data_is_stale(facts))
         return join_about_data(facts, join_wait(REASON_DEAD_DATA_WAITS, JOIN_AGAIN_MS));
     if (join_copy_responds(facts))
         return join_about_data(facts, join_refuse(REASON_COPY_LIVES));
+    if (old_copies_list_us(facts) && !facts->is_start_permitted)
+        return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     if (record_knows_more(facts) && !facts->is_start_permitted)
         return join_about_data(facts, join_wait(REASON_OLDER_THAN_RECORD, JOIN_AGAIN_MS));
     return join_about_data(facts, join_act(JOIN_START, REASON_START_UNSEEN));
@@ -67,7 +85,7 @@ static struct join_decision wait_for_raft_index(const struct join_facts *facts)
 /* J4, and the part of G2 that needs the member list. */
 static struct join_decision handle_removed(const struct join_facts *facts)
 {
-    if (join_cluster_is_older(facts))
+    if (join_cluster_is_older(facts) || has_rollback_mark(facts))
         return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     if (!join_data_is_stale(facts) && cluster_view_may_be_older(facts->view, facts->database.applied_index))
         return join_about_data(facts, wait_for_raft_index(facts));
@@ -117,6 +135,11 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
         return join_about_data(facts, join_refuse(REASON_ENTRY_ELSEWHERE));
     if (facts->our_id_has_traffic)
         return join_about_data(facts, join_refuse(REASON_COPY_CONNECTED));
+    /* Volumes restored from a backup have formed a quorum. If the terms of both logs match, Raft would append after our
+     * last entry, and this member would serve different keys than the rest. Their writes soon hide that, so no other
+     * wait comes first. */
+    if (join_cluster_is_older(facts) || old_copies_list_us(facts))
+        return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     /* The peer connection gauge can leak. After this wait, the leader's traffic counter decides. */
     if (facts->our_connectivity == CONNECTIVITY_CONNECTED && facts->polled_for_ms < JOIN_POLL_WINDOW_MS)
         return join_about_data(facts, join_wait(REASON_COPY_CONNECTED_WAIT, JOIN_AGAIN_SOON_MS));
@@ -127,10 +150,6 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
      * drops the learner flag (fixed only in 3.5.31 and 3.6.12), so a learner is removed and rejoins. */
     if (is_elsewhere && ours->is_learner)
         return join_about_data(facts, join_act(JOIN_REMOVE, REASON_LEARNER_URLS_CHANGED));
-    /* Volumes restored from a backup have formed a quorum. If the terms of both logs match, Raft would append after our
-     * last entry, and this member would serve different keys than the rest. */
-    if (join_cluster_is_older(facts))
-        return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     /* The others have a quorum without us, and this data knows none of them. */
     if (join_would_lead_alone(facts) && member_list_voter_count(list) > 2)
         return join_about_data(facts, join_act(JOIN_REMOVE, REASON_OLDER_THAN_CLUSTER));

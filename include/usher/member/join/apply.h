@@ -32,6 +32,10 @@ USHER_MUST_CHECK bool apply_state_needs_record(struct usher *usher, struct usher
 /* Marks this member's data as stale in usher.json. */
 USHER_MUST_CHECK bool apply_state_left(struct usher *usher, struct cluster_id cluster, struct member_id member,
                                        struct usher_error *err);
+/* Stores the rollback mark, if `rollback` is a proof that adds to it. Logs a failure; the next proof retries. */
+void apply_state_rollback(struct usher *usher, struct rollback rollback);
+/* Removes that mark, if there is one. After a failure it remains. */
+USHER_MUST_CHECK bool apply_state_clear_rollback(struct usher *usher, struct usher_error *err);
 /* These save in usher.json the last poll's members, our registered peer URLs, or that a bootstrap nonce was used. */
 USHER_MUST_CHECK bool apply_state_members(struct usher *usher, struct member_id ours, bool was_voter,
                                           struct usher_error *err);

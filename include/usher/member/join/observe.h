@@ -75,6 +75,10 @@ USHER_MUST_CHECK bool observe_poll(struct usher *usher, const struct poll_reques
                                    struct usher_error *err);
 /* Polls all known endpoints: --endpoints and the last seen client URLs. */
 void observe_cluster(struct usher *usher, struct deadline deadline);
+/* If the last poll suggests that `cluster` lacks the entry `applied_index` of our `member`, asks again within
+ * HEALTH_POLL_MS, and updates the view's indexes. That entry must have been applied before the poll began. */
+struct rollback observe_rollback(struct usher *usher, struct cluster_id cluster, struct member_id member,
+                                 uint64_t applied_index);
 
 /* Add addresses to a poll request. The first function adds one, unless it is empty or a duplicate. The second adds
  * --endpoints, and the last seen client URLs from usher.json and the set record. */

@@ -28,6 +28,7 @@ struct reported_decision {
 struct poll_state {
     bool version_was_logged, address_was_logged;
     unsigned older_cluster_polls; /* consecutive iterations in which the responding members were behind our data */
+    uint64_t unlisted_index;      /* our applied index at the last poll, if its list lacked our member; else 0 */
     bool waits_for_all;           /* this poll waits for all members */
     bool local_is_enough;         /* the next poll queries only the local etcd */
     bool is_other_member;         /* the etcd at --local-endpoint is another member */

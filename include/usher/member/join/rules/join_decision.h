@@ -73,6 +73,8 @@ struct our_entry our_entry_find(const struct join_facts *facts);
 
 /* Returns true if the responding members have a shorter Raft log than our data. */
 bool join_cluster_is_older(const struct join_facts *facts);
+/* Returns true if `rollback` was proven for this member. A mark can outlive the data that it names. */
+bool join_rollback_is_about(const struct rollback *rollback, struct cluster_id cluster, struct member_id member);
 
 /* Returns the size in bytes of the database that a new member will receive: the leader's or, if the leader did not
  * respond, the largest reported. Returns -1 if unknown. */

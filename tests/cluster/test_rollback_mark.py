@@ -1,0 +1,194 @@
+"""Volumes that were restored from a backup form a quorum. The member with newer data keeps that data until an operator decides."""
+import json
+import shutil
+import time
+
+import pytest
+from bed import Writer
+from bed.client import read_keys
+from bed.process import unless_refused, wait_until
+from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, put, put_on_disk  # noqa: F401 (a fixture)
+from bed.waits import assert_writes_continue, leader_of
+
+REASON = "cluster-is-older"
+NEWER_WRITES = 60
+
+
+def write(pod, count, prefix):
+    for number in range(count):
+        wait_until(lambda: unless_refused(lambda: put(pod, f"{prefix}-{number}")), "a write")
+
+
+def write_newer_data(pods):
+    write(pods[0], NEWER_WRITES, "filler")
+    put_on_disk(pods, "newer")
+
+
+def overtake(pod):
+    write(pod, 2 * NEWER_WRITES, "diverged")
+
+
+def back_up(pods, name="backup"):
+    for pod in pods:
+        shutil.copytree(pod.data, pod.folder / name)
+
+
+def put_back(pods, name="backup"):
+    for pod in pods:
+        shutil.rmtree(pod.data)
+        (pod.folder / name).rename(pod.data)
+
+
+def kill(pods):
+    for pod in pods:
+        pod.kill()
+
+
+def start(pods):
+    for pod in pods:
+        pod.start()
+    for pod in pods:
+        pod.wait_ready()
+
+
+def mark_of(pod):
+    return json.loads((pod.data / "usher.json").read_text()).get("rollback")
+
+
+def wait_for_mark(pod):
+    """Returns the ID of the marked member."""
+    return wait_until(lambda: mark_of(pod), "the rollback mark")["member-id"]
+
+
+def assert_a_new_pod_waits(pod):
+    pod.kill()
+    pod.new_life()
+    result = pod.init("--timeout=2s")
+    assert result.returncode == 4 and REASON in result.stderr, result.stderr
+    assert all(way_out in result.stderr for way_out in ("archive=", "start=", "--from-volume"))
+
+
+@pytest.fixture
+def pods(bed):
+    """Three running members. The first two have a backup that lacks the key "newer"."""
+    pods = bed.grow(bed.set(3, leave="asked"))
+    kill(pods)
+    back_up(pods[:2])
+    start(pods)
+    write_newer_data(pods)
+    return pods
+
+
+@pytest.mark.parametrize("stopped", ["pod", pytest.param("etcd", marks=pytest.mark.slow)])
+def test_the_wait_outlasts_writes_restarts_and_an_outage(bed, pods, stopped):
+    *old, newest = pods
+    newest.etcd.kill()
+    kill(pods if stopped == "pod" else old)
+    put_back(old)
+    start(old)
+    if stopped == "pod":
+        newest.begin()
+    member = wait_for_mark(newest)
+
+    overtake(old[0])
+    time.sleep(3)
+    assert newest.launch()["state"] == "hold"
+    assert_a_new_pod_waits(newest)
+    kill(old)
+    assert_a_new_pod_waits(newest)
+    start(old)
+    newest.permit(f"start={member}")
+    assert_a_new_pod_waits(newest)
+
+    newest.permit(f"archive={member}")
+    newest.start_and_wait()
+    bed.check(pods)
+    archive, = newest.data.glob("usher-archive-*")
+    assert b"newer" in (archive / "member/snap/db").read_bytes()
+
+
+def test_a_permit_starts_it_once_the_right_volumes_are_back(bed, pods):
+    *old, newest = pods
+    kill(pods)
+    back_up(old, "current")
+    put_back(old)
+    start(old)
+    newest.begin()
+    member = wait_for_mark(newest)
+    kill(pods)
+    put_back(old, "current")
+
+    newest.permit(f"start={member}")
+    start([newest, *old])
+
+    bed.check(pods)
+    assert "newer" in read_keys(old[0].client) and not mark_of(newest)
+
+
+@pytest.mark.slow
+def test_a_restore_from_its_volume_keeps_the_newer_data(bed, deploy):
+    *old, newest = pods = bed.set(3)
+    cluster = deploy(pods).start()
+    bed.settle(pods)
+    cluster.lose_nodes(*pods)
+    back_up(old)
+    cluster.return_nodes(*pods)
+    cluster.wait_ready()
+    write_newer_data(pods)
+    cluster.lose_nodes(*pods)
+    put_back(old)
+    cluster.return_nodes(*old)
+    cluster.wait_ready(old).return_nodes(newest)
+    wait_for_mark(newest)
+    overtake(old[0])
+    before, file = Cluster.of(old[0]), bed.folder / "newer.db"
+
+    saved = cluster.exec(newest, "snapshot", file, "--from-volume")
+    assert saved.returncode == 0, saved.stderr
+    restored = cluster.kubectl.usher("restore", "--from", file, "--yes")
+
+    assert restored.outcome == COMPLETE
+    assert_replaced(before, pods, has=["newer"], lacks=["diverged-0"])
+
+
+def test_a_copy_that_predates_a_member_never_counts_as_its_removal(bed):
+    first, running, starting = pods = bed.set(3, leave="asked", set_record=None, bootstrap="once:etcd-0")
+    first.start_and_wait().stop(hook=False)
+    back_up([first])
+    bed.grow(pods)
+    write_newer_data(pods)
+    kill(pods)
+    put_back([first])
+    start([running, starting])
+    starting.kill()
+    wait_until(lambda: not running.status().get("leader"), "the leader has stepped down")
+    first.etcd_flags.append(f"--listen-peer-urls=http://{first.ip}:2390")  # vote requests would disturb its writes
+    first.start()
+    write(first, 1, "alone")
+    starting.begin()
+    for pod in (running, starting):
+        wait_for_mark(pod)
+
+    overtake(first)
+    time.sleep(3)
+    assert_a_new_pod_waits(starting)
+    assert running.launch()["state"] == "start" and running.etcd.is_running
+
+    first.kill()
+    starting.start_and_wait()
+    assert "newer" in read_keys(starting.client)
+    wait_until(lambda: not mark_of(running) and not mark_of(starting), "the marks are removed")
+
+
+def test_a_member_that_is_ahead_of_a_lagging_one_gets_no_mark(bed):
+    """The others need an election to learn the last commit index of a killed leader."""
+    pods = bed.grow(bed.set(3, leave="asked"))
+    writer = Writer(lambda: [pod.client for pod in pods])
+    writer.start()
+    for _ in range(3):
+        leader = leader_of(pods)
+        assert_writes_continue(writer)
+        leader.kill()
+        leader.start_and_wait()
+        assert not mark_of(leader)
+    bed.check(pods, writer)
