@@ -1,5 +1,6 @@
 """--restart-hung-after: the agent kills an etcd that is hung, and no other."""
 import http.client
+import json
 import resource
 import shutil
 import signal
@@ -120,3 +121,18 @@ def test_an_etcd_that_writes_but_has_no_free_file_descriptor_is_not_killed(bed):
     write_for(client, 2.5 * LIMIT_S)
 
     assert_unready_but_running(pod)
+
+
+@pytest.mark.one_version
+def test_the_record_of_another_cluster_stops_no_etcd(bed):
+    """It resembles the record after a restore, but does not name this cluster as replaced."""
+    pods = start_pods(bed, 2)
+    wait_until(lambda: all(json.loads((pod.data / "usher.json").read_text()).get("was-voter") for pod in pods), "both members are established")
+    for pod in pods:
+        pod.sidecar.kill()
+    bed.record_path("west").write_text(json.dumps(bed.record() | {"cluster-id": "123456789abcdef0"}))
+    for pod in pods:
+        pod.start_sidecar()
+    wait_until(lambda: all(said(pod, "other-cluster-recorded") for pod in pods), "both agents have read the record")
+
+    write_for(http.client.HTTPConnection(pods[0].ip, 2379, timeout=20), 1.5 * LIMIT_S)

@@ -1,7 +1,11 @@
 """A learner that receives its own publish entry inside the leader's snapshot is restarted, instead of waiting for etcd's timeout."""
 import contextlib
+import os
+import signal
 import socket
 import threading
+import time
+from pathlib import Path
 
 import pytest
 from bed.bed import unless_refused
@@ -78,3 +82,21 @@ def test_a_learner_that_missed_its_publish_entry_is_restarted(bed):
         assert joiner.etcd.log.read_text().count("restarting etcd at the request of the sidecar") == 1
         assert joiner.etcd.is_running
         bed.check(pods, writer)
+
+
+def test_a_new_voter_that_pauses_is_not_restarted(bed):
+    """Its launcher would still accept the request, and it has its data without responding."""
+    pods = bed.set(3)
+    for pod in pods:
+        pod.start_and_wait(leave_first=True)
+    launcher = pods[2].etcd.popen.pid
+    children = Path(f"/proc/{launcher}/task/{launcher}/children").read_text().split()
+    etcd, = (int(pid) for pid in children if Path(f"/proc/{pid}/comm").read_text() == "etcd\n")
+
+    os.kill(etcd, signal.SIGSTOP)
+    wait_until(lambda: pods[2].probe()[0] == 503, "the agent has noticed the pause")
+    time.sleep(6)
+    os.kill(etcd, signal.SIGCONT)
+
+    bed.check(pods)
+    assert Path(f"/proc/{etcd}").exists()
