@@ -1,5 +1,5 @@
 /* Tests when a member updates its own peer URL in the member list. Each row changes the base case: one of three voters
- * has a new URL, and its former URL is unreachable. */
+ * has a new URL, which one other voter has reached. Its former URL is unreachable. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -46,6 +46,7 @@ static struct fixture *fixture_new(void)
     set_url(&b->peer_urls, 0, "http://new-0:2380");
     b->facts.reach[0] = REACH_ACCEPTS;
     b->facts.former_reach[0] = REACH_NO_NAME;
+    b->facts.witness_count = 1;
     return b;
 }
 
@@ -102,6 +103,20 @@ static void both_work_of_two(struct fixture *b)
     both_work(b), b->view.list.count = 2, b->facts.health.is_healthy[1] = false;
 }
 static void alone(struct fixture *b) { both_work(b), b->view.list.count = 1; }
+static void unconfirmed(struct fixture *b) { b->facts.witness_count = 0; }
+static void confirmed_by_all(struct fixture *b) { both_work(b), b->facts.witness_count = 2; }
+static void rejected(struct fixture *b) { confirmed_by_all(b), b->facts.is_rejected = true; }
+static void former_is_reused(struct fixture *b) { both_work(b), b->facts.is_disconnected = true; }
+static void dns_lags(struct fixture *b) { unconfirmed(b), b->facts.is_disconnected = true; }
+static void behind_nat(struct fixture *b)
+{
+    unconfirmed(b), set_url(&b->view.list.members[0].peer_urls, 0, "http://10.0.0.1:2380");
+}
+static void address_is_lost(struct fixture *b) { behind_nat(b), b->facts.is_disconnected = true; }
+static void address_is_firewalled(struct fixture *b) { address_is_lost(b), both_work(b); }
+static void alone_with_domain(struct fixture *b) { alone(b), set_url(&b->peer_urls, 0, "http://new-0.test:2380"); }
+static void alone_to_localhost(struct fixture *b) { alone(b), set_url(&b->peer_urls, 0, "http://127.0.0.1:2380"); }
+static void alone_from_localhost(struct fixture *b) { from_localhost(b), alone(b); }
 
 static const struct row {
     const char *name;
@@ -132,13 +147,24 @@ static const struct row {
     {"the connection times out", times_out, URL_WAIT, REASON_URL_UNREACHABLE},
     {"one of two times out", second_times_out, URL_WAIT, REASON_URL_UNREACHABLE},
     {"a voter is down, and our former URL is unreachable", one_down, URL_UPDATE, REASON_URL_CORRECTED},
-    {"the former URL still works", both_work, URL_UPDATE, REASON_URL_CORRECTED},
+    {"the former URL still works", both_work, URL_WAIT, REASON_URL_WAITS},
+    {"every voter has reached the new one", confirmed_by_all, URL_UPDATE, REASON_URL_CORRECTED},
+    {"its certificate would be rejected", rejected, URL_WAIT, REASON_URL_UNREACHABLE},
+    {"only our own pod has reached it", unconfirmed, URL_WAIT, REASON_URL_WAITS},
+    {"the former URL leads to another host", former_is_reused, URL_UPDATE, REASON_URL_CORRECTED},
+    {"the former name is not in DNS yet", dns_lags, URL_WAIT, REASON_URL_WAITS},
+    {"only we cannot reach the former address", behind_nat, URL_WAIT, REASON_URL_WAITS},
+    {"only the others cannot reach it", address_is_firewalled, URL_WAIT, REASON_URL_WAITS},
+    {"no member reaches it", address_is_lost, URL_UPDATE, REASON_URL_CORRECTED},
     {"the former URL still works and we are needed", both_work_one_down, URL_WAIT, REASON_URL_WAITS},
     {"no peer can use etcd's default URL", from_localhost, URL_UPDATE, REASON_URL_CORRECTED},
     {"no peer can use an IPv6 loopback address", from_ipv6_loopback, URL_UPDATE, REASON_URL_CORRECTED},
     {"TLS on the same port: the former URL only seems to work", to_tls_one_down, URL_UPDATE, REASON_URL_CORRECTED},
-    {"of two voters none can be spared", both_work_of_two, URL_UPDATE, REASON_URL_CORRECTED},
-    {"a lone member", alone, URL_UPDATE, REASON_URL_CORRECTED},
+    {"the only other voter has reached it", both_work_of_two, URL_UPDATE, REASON_URL_CORRECTED},
+    {"a lone member", alone_with_domain, URL_UPDATE, REASON_URL_CORRECTED},
+    {"a lone member with a bare name", alone, URL_WAIT, REASON_URL_WAITS},
+    {"a lone member that advertises localhost", alone_to_localhost, URL_WAIT, REASON_URL_WAITS},
+    {"a lone member with etcd's default URL", alone_from_localhost, URL_UPDATE, REASON_URL_CORRECTED},
 };
 
 static void a_url_has_another_spelling(void **state)

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "usher/cluster/member_health.h"
+#include "reached.h"
 
 static const struct member *our_voter(const struct url_facts *facts)
 {
@@ -50,27 +50,51 @@ bool url_scheme_is_stale(const struct url_facts *facts)
     return true;
 }
 
-static bool former_url_works(const struct url_facts *facts, const struct member *ours)
+/* As seen from here. No peer can use localhost. */
+static bool former_url_accepts(const struct url_facts *facts, const struct member *ours)
 {
-    for (size_t i = 0; i < ours->peer_urls.count; i++) {
-        bool is_replaced = url_is_localhost(ours->peer_urls.url[i]);
-        for (size_t k = 0; k < facts->peer_urls->count; k++)
-            is_replaced |= is_same_address(ours->peer_urls.url[i], facts->peer_urls->url[k]);
-        if (!is_replaced && facts->former_reach[i] == REACH_ACCEPTS)
+    for (size_t i = 0; i < ours->peer_urls.count; i++)
+        if (!url_is_localhost(ours->peer_urls.url[i]) && facts->former_reach[i] == REACH_ACCEPTS)
+            return true;
+    return false;
+}
+
+static bool has_host_name(const struct url_list *urls)
+{
+    for (size_t i = 0; i < urls->count; i++) {
+        struct url_parts parts = url_split(urls->url[i]);
+        if (url_host_is_name(&parts) && !url_is_localhost(urls->url[i]))
             return true;
     }
     return false;
 }
 
-/* If the peers cannot reach our new URL, they must keep the quorum without us. With two voters or fewer that is never
- * possible, so waiting would not help. */
-static bool others_keep_quorum(const struct url_facts *facts)
+/* Localhost, or a name without a domain: a pod resolves its own name, but no other pod's. */
+static bool may_be_local(const struct url_list *urls)
 {
-    const struct member_list *list = &facts->view->list;
-    const struct quorum_health health = member_health_without_stopping(facts->view, &facts->health);
-    size_t voters = member_list_voter_count(list);
+    for (size_t i = 0; i < urls->count; i++) {
+        struct url_parts parts = url_split(urls->url[i]);
+        if (url_is_localhost(urls->url[i]) ||
+            (url_host_is_name(&parts) && memchr(parts.host.start, '.', parts.host.length) == NULL))
+            return true;
+    }
+    return false;
+}
 
-    return voters <= 2 || quorum_healthy_voters(list, &health, facts->ours) >= quorum_size(voters);
+/* A failing name proves nothing, because DNS lags behind a new pod. A failing IP address has moved. */
+static bool is_proven(const struct url_facts *facts, const struct member *ours)
+{
+    size_t others = member_list_voter_count(&facts->view->list) - 1;
+    bool accepts = former_url_accepts(facts, ours);
+    bool has_lost_address = !accepts && !has_host_name(&ours->peer_urls);
+
+    if (url_scheme_is_stale(facts))
+        return true;
+    if (others == 0)
+        return has_lost_address || !may_be_local(facts->peer_urls);
+    if (has_lost_address && facts->is_disconnected)
+        return true;
+    return facts->witness_count >= (accepts && !facts->is_disconnected ? others : reached_needed(others));
 }
 
 bool url_respell(const char *url, char out_url[URL_BYTES])
@@ -120,10 +144,9 @@ struct url_decision url_decide(const struct url_facts *facts)
     if ((holder != NULL || facts->holder.is_held) && (holder == NULL || !runs_elsewhere(facts, holder)))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_TAKEN};
     for (size_t i = 0; i < facts->peer_urls->count; i++)
-        if (facts->reach[i] != REACH_ACCEPTS)
+        if (facts->reach[i] != REACH_ACCEPTS || facts->is_rejected)
             return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_UNREACHABLE};
-    /* If the old URL does not work either, the update cannot make things worse. */
-    if (former_url_works(facts, ours) && !others_keep_quorum(facts))
+    if (!is_proven(facts, ours))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_WAITS};
     return (struct url_decision){
         .action = URL_UPDATE, .reason = REASON_URL_CORRECTED, .needs_other_spelling = holder != NULL};

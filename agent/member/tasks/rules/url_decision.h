@@ -3,9 +3,9 @@
  * A peer URL changes when TLS is enabled, when the machine or network changes, or when the first member was started
  * with etcd's default http://localhost:2380. etcd uses only the list, so peers keep dialling the old URL, and the next
  * joining etcd fails to start. A voter therefore updates its own entry, through the local etcd, while it has a quorum.
- * It does so only for reachable URLs, one member at a time, and never with an empty list. A learner's entry is
- * recreated instead (J3). An entry that has any of our URLs is left alone, because operators add further URLs by
- * hand. */
+ * A URL that may work is replaced only after other voters have reached the new one (README.md, Peer URLs). A learner's
+ * entry is recreated instead (J3). An entry that has any of our URLs is left alone, because operators add further URLs
+ * by hand. */
 #pragma once
 
 #include "usher/cluster/quorum.h"
@@ -22,6 +22,9 @@ struct url_facts {
     enum reach former_reach[MEMBER_URLS_MAX]; /* of the URLs in the member list */
     struct url_holder holder;                 /* another member to which peer_urls resolve */
     struct quorum_health health;
+    bool is_rejected;     /* one of peer_urls speaks another protocol, or has a certificate that a peer would reject */
+    size_t witness_count; /* the other voters whose agents have reached us at peer_urls */
+    bool is_disconnected; /* a voter's peer metrics show no connection to us, and none shows one */
 };
 
 enum url_action {
