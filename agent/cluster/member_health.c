@@ -10,7 +10,7 @@ enum member_health member_health_judge(const struct member_signs *signs)
         return MEMBER_WITHOUT_QUORUM;
     if (signs->is_behind)
         return MEMBER_BEHIND;
-    if (signs->response == RESPONSE_HAS_LEADER || signs->has_traffic)
+    if (signs->response == RESPONSE_HAS_LEADER || (signs->has_traffic && !signs->is_unresponsive))
         return MEMBER_HEALTHY;
     return signs->response == RESPONSE_NONE ? MEMBER_SILENT : MEMBER_HEALTH_UNKNOWN;
 }
@@ -34,6 +34,13 @@ enum member_response member_response_of(const struct endpoint_view *endpoint)
     case ENDPOINT_UNKNOWN: break;
     }
     return RESPONSE_UNKNOWN;
+}
+
+bool member_read_has_failed(const struct endpoint_view *endpoint)
+{
+    return endpoint->reach == REACH_ACCEPTS && !endpoint->has_quorum &&
+           (endpoint->state == ENDPOINT_NO_QUORUM ||
+            (endpoint->state == ENDPOINT_REFUSES && endpoint->access == REASON_UNKNOWN));
 }
 
 struct member_signs member_signs_in_view(const struct cluster_view *view, struct member_id id)
@@ -100,9 +107,22 @@ struct quorum_health member_health_without_stopping(const struct cluster_view *v
     return serving;
 }
 
+/* A voter answers heartbeats while it receives a snapshot or old entries, but it cannot help to commit a write. The
+ * awaited index is fixed, because a distant voter always lacks the newest entries. */
+static void add_replication(struct traffic_sample *sample, const struct replication *replication)
+{
+    sample->has_caught_up |= replication->state == REPLICATION_NOT_SERVED;
+    if (replication->state != REPLICATION_REPORTED)
+        return;
+    if (sample->awaited_index == 0)
+        sample->awaited_index = replication->commit_index;
+    sample->has_caught_up |= replication->match_index >= sample->awaited_index;
+}
+
 /* The connection gauge can leak, so the received bytes must also grow twice: once may be the last traffic of an etcd
  * that has just exited. */
-bool traffic_sample_add(struct traffic_sample *sample, const struct peer_metrics *reading)
+void traffic_sample_add(struct traffic_sample *sample, const struct peer_metrics *reading,
+                        const struct replication *replication, struct member_signs *out_signs)
 {
     enum { INCREASES_MIN = 2 };
 
@@ -110,7 +130,11 @@ bool traffic_sample_add(struct traffic_sample *sample, const struct peer_metrics
         sample->increases++;
     sample->has_bytes = true;
     sample->received_bytes = reading->received_bytes;
+    add_replication(sample, replication);
+    /* Until the leader has responded about the replication, traffic shows neither health nor a lag. */
+    out_signs->has_traffic =
+        sample->increases >= INCREASES_MIN && (sample->has_caught_up || sample->awaited_index != 0);
+    out_signs->is_behind = out_signs->has_traffic && !sample->has_caught_up;
     sample->is_open = reading->was_read && reading->shows_connected && reading->has_received_bytes &&
-                      sample->increases < INCREASES_MIN;
-    return sample->increases >= INCREASES_MIN;
+                      !(out_signs->has_traffic && sample->has_caught_up);
 }

@@ -46,6 +46,23 @@ static void choose_queries(const struct survey *survey, const bool *wanted, stru
                           (struct member_query){.address = survey->of[i].urls[url], .source = survey->source});
 }
 
+/* On another host than the member's, a proxy may accept connections that it cannot forward. */
+static bool is_own_port(const struct surveyed_member *member, const char *address)
+{
+    return member->peer_url != NULL && url_has_host_of(address, member->peer_url);
+}
+
+/* A read waits for the applied index. But after a snapshot, etcd reports the old one until it applies the next entry,
+ * although it serves. So that index counts only against a member that has missed a read. */
+static bool is_behind(const struct survey *survey, const struct surveyed_member *member)
+{
+    const struct etcd_status *status = &member->status;
+    uint64_t index =
+        member->has_missed_read && status->raft_applied_index != 0 ? status->raft_applied_index : status->raft_index;
+
+    return index != 0 && index < survey->committed_index;
+}
+
 static void take_result(const struct survey *survey, const struct member_query *query, struct surveyed_member *member)
 {
     const struct etcd_status *status = &query->status;
@@ -56,6 +73,7 @@ static void take_result(const struct survey *survey, const struct member_query *
         return;
     if (query->responded == TRI_NO && member->signs.response == RESPONSE_UNKNOWN)
         member->signs.response = RESPONSE_NONE;
+    member->signs.is_unresponsive |= query->was_left_waiting && is_own_port(member, query->address);
     if (query->responded != TRI_YES || !member_id_equals(status->member, member->id))
         return;
     member->address = query->address;
@@ -64,7 +82,7 @@ static void take_result(const struct survey *survey, const struct member_query *
     if (cluster_id_differs(status->cluster, survey->cluster))
         return;
     member->signs.response = query->sees_leader ? RESPONSE_HAS_LEADER : RESPONSE_NO_QUORUM;
-    member->signs.is_behind = status->raft_index != 0 && status->raft_index < survey->committed_index;
+    member->signs.is_behind = is_behind(survey, member);
 }
 
 void survey_ask(struct survey *survey, const struct world *world, const bool *wanted_or_null, struct deadline deadline)
@@ -114,12 +132,14 @@ static bool sample_traffic(struct survey *survey, const struct world *world, con
     for (size_t i = 0; i < survey->count; i++)
         if (samples[i].is_open) {
             members[count] = i;
-            queries[count++] = (struct member_query){.address = leader, .about = survey->of[i].id};
+            queries[count++] = (struct member_query){
+                .address = leader, .about = survey->of[i].id, .reads_replication = !samples[i].has_caught_up};
         }
     if (count > 0)
         world->etcd.ask(world->self, queries, count, deadline_earlier(by, deadline_in_ms(PEER_METRICS_READ_MS)));
     for (size_t k = 0; k < count; k++) {
-        survey->of[members[k]].signs.has_traffic = traffic_sample_add(&samples[members[k]], &queries[k].metrics);
+        traffic_sample_add(&samples[members[k]], &queries[k].metrics, &queries[k].replication,
+                           &survey->of[members[k]].signs);
         is_any_open |= samples[members[k]].is_open;
     }
     return is_any_open;
@@ -143,11 +163,12 @@ void survey_measure_traffic(struct survey *survey, const struct world *world, st
     while (sample_traffic(survey, world, leader, by, samples) && deadline_left_ms(until) > 0);
 }
 
+/* A port that has accepted the connection is asked again, to see whether it leaves requests unanswered. */
 static bool was_silent_in_poll(const struct cluster_view *view, const char *url)
 {
     for (size_t i = 0; i < view->endpoint_count; i++)
         if (url_equals(view->endpoints[i].address, url))
-            return !member_id_is_known(view->endpoints[i].member);
+            return !member_id_is_known(view->endpoints[i].member) && view->endpoints[i].reach != REACH_ACCEPTS;
     return false;
 }
 
@@ -166,6 +187,8 @@ void survey_begin(struct survey *survey, const struct cluster_view *view, enum p
         *member = (struct surveyed_member){.id = listed->id,
                                            .is_started_voter = !listed->is_learner && member_is_started(listed),
                                            .signs = member_signs_in_view(view, listed->id)};
+        member->peer_url = listed->peer_urls.count > 0 ? listed->peer_urls.url[0] : NULL;
+        member->has_missed_read = seen != NULL && member->signs.response != RESPONSE_SERVES;
         if (seen != NULL)
             member->urls[member->url_count++] = seen->address;
         for (size_t k = 0; k < listed->client_urls.count; k++) {

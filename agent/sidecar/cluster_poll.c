@@ -46,6 +46,7 @@ static void add_member(struct round *round, const struct settings *settings, con
 
     member->id = row->id;
     member->is_started_voter = row->is_started && !row->is_learner;
+    member->peer_url = row->peer_url;
     member->urls[0] = is_own ? settings->local_endpoint : row->client_url;
     member->url_count = member->urls[0][0] != '\0' ? 1 : 0;
     if (!is_own) /* a joining member has no client URL yet, but its peer URL leads to the same pod */

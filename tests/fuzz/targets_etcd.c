@@ -102,6 +102,7 @@ static void feed_peer_metrics(const char *bytes, size_t length)
     else
         fuzz_require(fuzz_is_untouched(&links, sizeof links), "a failed read touches nothing");
     (void)etcd_wire_has_own_metrics(bytes, length);
+    (void)etcd_wire_read_replication(bytes, length, (struct member_id){0xdfe98ad3e9a0344d});
     etcd_wire_read_peer_metrics(bytes, length, (struct member_id){0xdfe98ad3e9a0344d}, &reading);
     fuzz_require(reading.has_received_bytes || reading.received_bytes == 0, "bytes that were not told are none");
 }

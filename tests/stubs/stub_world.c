@@ -54,8 +54,10 @@ static void ask_peer_metrics(const struct stub_members *members, void *self, str
             addresses[asked] = queries[first + asked].address;
         if (member_id_is_known(queries[first].about))
             members->read_peer_metrics(self, addresses, asked, queries[first].about, deadline, readings);
-        for (size_t i = 0; i < asked; i++)
+        for (size_t i = 0; i < asked; i++) {
             queries[first + i].metrics = readings[i];
+            queries[first + i].replication.state = REPLICATION_NOT_SERVED;
+        }
     }
 }
 

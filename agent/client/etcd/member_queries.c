@@ -15,7 +15,14 @@ struct round {
 };
 
 /* A request's tag is its kind, plus REQUEST_KINDS times the index of its query. */
-enum request_kind { REQUEST_STATUS = 0, REQUEST_OWN_METRICS, REQUEST_PEER_METRICS, REQUEST_AGENT, REQUEST_KINDS };
+enum request_kind {
+    REQUEST_STATUS = 0,
+    REQUEST_OWN_METRICS,
+    REQUEST_PEER_METRICS,
+    REQUEST_REPLICATION,
+    REQUEST_AGENT,
+    REQUEST_KINDS
+};
 
 static void *tag_of(size_t index, enum request_kind kind) { return (void *)(uintptr_t)(index * REQUEST_KINDS + kind); }
 
@@ -47,14 +54,29 @@ static void parse_address(const char *text, uint8_t out[TCP_ADDRESS_BYTES])
         memset(out, 0, TCP_ADDRESS_BYTES);
 }
 
-static void take_peer_metrics(struct member_query *query, const struct http_reply *reply)
+/* The Raft status is requested afterwards, so that it needs no second connection. */
+static void take_peer_metrics(const struct round *round, struct http_batch *batch, size_t index,
+                              const struct http_reply *reply)
 {
+    static const struct etcd_request vars = {
+        .path = "/debug/vars", .is_anonymous = true, .max_body_bytes = METRICS_BYTES};
+    struct member_query *query = &round->queries[index];
+
     if (!http_reply_is_ok(reply))
         return;
     etcd_wire_read_peer_metrics(reply->body, reply->body_bytes, query->about, &query->metrics);
     query->metrics.response_ms = reply->took_ms;
     query->metrics.is_here = reply->local_ip[0] != '\0' && strcmp(reply->local_ip, reply->remote_ip) == 0;
     parse_address(reply->remote_ip, query->metrics.address);
+    if (query->reads_replication && query->metrics.shows_connected)
+        etcd_batch_add(round->client, batch, query->address, &vars, tag_of(index, REQUEST_REPLICATION));
+}
+
+/* A server error may pass, so it does not show that the path is not served. */
+static void take_replication(struct member_query *query, const struct http_reply *reply)
+{
+    if (reply->outcome == HTTP_ANSWERED && reply->status < 500)
+        query->replication = etcd_wire_read_replication(reply->body, reply->body_bytes, query->about);
 }
 
 /* Only for members listed as learners. A voter can handle a login, and then reports its current role itself. */
@@ -92,6 +114,13 @@ static bool read_status(const struct round *round, struct member_query *query, e
     return query->source == STATUS_FROM_METRICS || complete_learner_status(&round->client->cached, query);
 }
 
+static bool was_left_waiting(const struct http_reply *reply)
+{
+    enum { ROUND_TRIPS_MAX = 8 }; /* for TCP, TLS, the request, and a long response during TCP's slow start */
+
+    return reply->tcp_accepted && reply->has_timed_out && reply->took_ms > ROUND_TRIPS_MAX * reply->connect_ms;
+}
+
 static void take_status(struct round *round, struct http_batch *batch, size_t index, enum request_kind kind,
                         const struct http_reply *reply)
 {
@@ -102,6 +131,7 @@ static void take_status(struct round *round, struct http_batch *batch, size_t in
                                     ? etcd_reply_refusal(reply, message)
                                     : REFUSAL_UNKNOWN;
 
+    query->was_left_waiting = was_left_waiting(reply) || refusal == REFUSAL_TIMED_OUT;
     if (is_first && kind == REQUEST_OWN_METRICS && (reply->speaks_http2 || reply->was_hung_up)) {
         send_request(round, batch, index, REQUEST_STATUS);
     } else if (reply->outcome != HTTP_ANSWERED) {
@@ -130,7 +160,9 @@ static void on_reply(void *self, struct http_batch *batch, void *tag, const stru
     if (kind == REQUEST_AGENT)
         etcd_agent_take_reply(&round->queries[index].agent, reply);
     else if (kind == REQUEST_PEER_METRICS)
-        take_peer_metrics(&round->queries[index], reply);
+        take_peer_metrics(round, batch, index, reply);
+    else if (kind == REQUEST_REPLICATION)
+        take_replication(&round->queries[index], reply);
     else
         take_status(round, batch, index, kind, reply);
 }

@@ -101,6 +101,13 @@ static int64_t retry_after_ms(CURL *easy)
     return (seconds < RETRY_AFTER_MAX_S ? (int64_t)seconds : RETRY_AFTER_MAX_S) * 1000;
 }
 
+static int64_t connect_ms(CURL *easy)
+{
+    curl_off_t microseconds = 0;
+
+    return curl_easy_getinfo(easy, CURLINFO_CONNECT_TIME_T, &microseconds) == CURLE_OK ? microseconds / 1000 : 0;
+}
+
 bool http_reply_is_ok(const struct http_reply *reply)
 {
     return reply->outcome == HTTP_ANSWERED && reply->status == 200;
@@ -168,6 +175,7 @@ void transfer_describe(struct transfer *transfer, enum completion completion, co
     *reply = (struct http_reply){.took_ms = monotonic_ms() - transfer->began_ms, .rejection = transfer->rejection};
     curl_easy_getinfo(transfer->easy, CURLINFO_REQUEST_SIZE, &request_bytes);
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &reply->status);
+    reply->connect_ms = connect_ms(transfer->easy);
     reply->tcp_accepted = is_complete || is_accepted(transfer);
     problem = classify_failure(transfer, completion, reply, problem);
     if (is_complete && transfer->speaks_grpc && !transfer_end_grpc(transfer, &reply->status)) {

@@ -206,9 +206,9 @@ static bool remember_stall(struct other_pods *others, struct member_id member, c
     return is_stalled;
 }
 
-/* Without a member list, only the host of its peer URL connects a member with the polled addresses. Returns false if
- * no client port there accepted a connection. Those that refused one become the member's client URLs. */
-static bool match_endpoints(const struct cluster_view *view, struct member *member)
+/* Without a member list, only the host of its peer URL connects a member with the polled addresses. Returns the
+ * client port there that accepted a connection, or NULL. Those that refused one become the member's client URLs. */
+static const struct endpoint_view *match_endpoints(const struct cluster_view *view, struct member *member)
 {
     struct url_list refused = {0};
 
@@ -218,12 +218,12 @@ static bool match_endpoints(const struct cluster_view *view, struct member *memb
             !url_has_host_of(endpoint->address, member->peer_urls.url[0]))
             continue;
         if (endpoint->reach == REACH_ACCEPTS)
-            return true;
+            return endpoint;
         if (endpoint->reach == REACH_REFUSED && refused.count < MEMBER_URLS_MAX)
             memcpy(refused.url[refused.count++], endpoint->address, URL_BYTES);
     }
     member->client_urls = refused;
-    return false;
+    return NULL;
 }
 
 /* etcd refuses the member list to an agent without valid credentials, but serves its metrics. The voters that were last
@@ -251,11 +251,13 @@ static struct cluster_view *view_without_access(struct other_pods *others, const
     for (size_t i = 0; i < view->list.count; i++) {
         struct member_signs signs = {.response = RESPONSE_SERVES};
         if (!member_id_equals(view->list.members[i].id, iteration->id)) {
+            const struct endpoint_view *port = match_endpoints(view, &view->list.members[i]);
             struct peer_metrics peer =
                 survey_peer(usher->world, usher->settings->local_endpoint, view->list.members[i].id);
             signs = (struct member_signs){.has_traffic = peer.was_read && peer.shows_connected,
+                                          .is_unresponsive = port != NULL && member_read_has_failed(port),
                                           .is_stalled = remember_stall(others, view->list.members[i].id, &agents[i])};
-            out_health->is_silent[i] = !match_endpoints(view, &view->list.members[i]);
+            out_health->is_silent[i] = port == NULL;
         }
         out_health->is_healthy[i] = member_health_judge(&signs) == MEMBER_HEALTHY;
     }

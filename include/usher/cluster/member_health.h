@@ -19,9 +19,11 @@ enum member_response {
 /* What was observed of one member. Zeroed = nothing. */
 struct member_signs {
     enum member_response response;
-    bool is_behind;   /* it has not committed what another member had committed before it was asked */
+    bool is_behind;   /* it lacks entries that another member had committed before it was asked */
     bool is_stalled;  /* its agent reports a stalled disk */
     bool has_traffic; /* the leader keeps receiving from it; if the leader is unknown, our etcd is connected to it */
+    /* Its own client port accepts connections, but leaves requests unanswered, as that of a starting etcd does. */
+    bool is_unresponsive;
 };
 
 enum member_health {
@@ -41,6 +43,9 @@ bool member_health_depends_on_traffic(const struct member_signs *signs);
 /* Classifies a poll's result for one endpoint. The caller has checked that no other member responded there. */
 enum member_response member_response_of(const struct endpoint_view *endpoint);
 
+/* True if the endpoint has accepted the poll's connection, and has neither served the read nor rejected the agent. */
+bool member_read_has_failed(const struct endpoint_view *endpoint);
+
 /* Returns what the poll alone shows of a member of the view's cluster; nothing without a linearizable member list. */
 struct member_signs member_signs_in_view(const struct cluster_view *view, struct member_id id);
 
@@ -56,13 +61,16 @@ bool member_is_stopping(const struct cluster_view *view, const struct member *me
 struct quorum_health member_health_without_stopping(const struct cluster_view *view,
                                                     const struct quorum_health *health);
 
-/* Repeated reads of the leader's metrics about one member. Begin with a zeroed one that is open. */
+/* Repeated reads of the leader's metrics and Raft status about one member. Begin with a zeroed one that is open. */
 struct traffic_sample {
     bool is_open; /* another read may change the result */
     bool has_bytes;
     uint64_t received_bytes;
     unsigned increases;
+    uint64_t awaited_index; /* the leader's commit index at the first read; 0 = not read */
+    bool has_caught_up;     /* it has acknowledged that entry, or the leader serves no Raft status */
 };
 
-/* Adds a read, and returns the sign `has_traffic` so far. */
-bool traffic_sample_add(struct traffic_sample *sample, const struct peer_metrics *reading);
+/* Adds a read, and sets `has_traffic` and `is_behind` to the result so far. */
+void traffic_sample_add(struct traffic_sample *sample, const struct peer_metrics *reading,
+                        const struct replication *replication, struct member_signs *out_signs);

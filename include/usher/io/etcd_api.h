@@ -79,6 +79,7 @@ struct member_query {
     const char *address; /* a client URL, which may lead to any member */
     enum status_source source;
     struct member_id about; /* read the peer metrics about this member; 0 = do not */
+    bool reads_replication; /* to that member, after the metrics */
     struct agent_query agent;
 
     /* YES: the next three are filled. NO: the connection failed, or no response came in time. UNKNOWN: any other
@@ -89,6 +90,9 @@ struct member_query {
     struct etcd_status status;
     struct peer_links links;
     struct peer_metrics metrics;
+    struct replication replication;
+    /* The port accepted the connection, and the status request timed out. The distance does not explain that. */
+    bool was_left_waiting;
 };
 
 struct etcd_api {

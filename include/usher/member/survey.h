@@ -17,6 +17,8 @@ struct surveyed_member {
      */
     size_t url_count;
     const char *urls[1 + MEMBER_URLS_MAX];
+    const char *peer_url;     /* its first; NULL = unknown */
+    bool has_missed_read;     /* it has responded to the poll, but has not served the linearizable read */
     struct agent_query agent; /* set `report` to ask its agent too */
 
     const char *address;       /* where it responded to survey_ask() with its own ID; NULL = nowhere */
@@ -47,8 +49,9 @@ void survey_begin(struct survey *survey, const struct cluster_view *view, enum p
 void survey_ask(struct survey *survey, const struct world *world, const bool *wanted_or_null, struct deadline deadline);
 /* Returns the highest commit index that a member has reported to survey_ask(); 0 = none has. */
 uint64_t survey_highest_index(const struct survey *survey);
-/* Measures the leader's traffic from the voters whose health depends on it. That takes one request for a member that
- * has exited, 100 ms for one that runs, and a second if etcd has not noticed its loss yet. */
+/* Measures the leader's traffic and replication for the voters whose health depends on them. That takes one request for
+ * a member that has exited, 100 ms for one that runs, and a second if it is behind or etcd has not noticed its loss
+ * yet. */
 void survey_measure_traffic(struct survey *survey, const struct world *world, struct deadline by);
 
 /* survey_begin() and survey_ask() in one. */

@@ -20,6 +20,8 @@ static void each_combination_of_signs_has_one_verdict(void **state)
         {"no response", {.response = RESPONSE_NONE}, MEMBER_SILENT, true},
         {"unreachable from here", {RESPONSE_NONE, .has_traffic = true}, MEMBER_HEALTHY, false},
         {"rejects our certificate", {RESPONSE_UNKNOWN, .has_traffic = true}, MEMBER_HEALTHY, false},
+        {"starting", {RESPONSE_NONE, .has_traffic = true, .is_unresponsive = true}, MEMBER_SILENT, false},
+        {"responds at its second URL", {RESPONSE_HAS_LEADER, .is_unresponsive = true}, MEMBER_HEALTHY, false},
         {"no leader", {.response = RESPONSE_NO_QUORUM}, MEMBER_WITHOUT_QUORUM, false},
         {"sends, but does not hear the leader",
          {RESPONSE_NO_QUORUM, .has_traffic = true},
@@ -52,10 +54,25 @@ static void a_port_that_only_accepts_connections_is_no_response(void **state)
     assert_int_equal(member_response_of(&endpoint), RESPONSE_UNKNOWN);
 }
 
+static void a_rejected_agent_says_nothing_about_reads(void **state)
+{
+    struct endpoint_view endpoint = {.state = ENDPOINT_REFUSES, .reach = REACH_ACCEPTS};
+
+    (void)state;
+    assert_true(member_read_has_failed(&endpoint));
+    endpoint.access = REASON_ACCESS_OUR_CERTIFICATE;
+    assert_false(member_read_has_failed(&endpoint));
+    endpoint.state = ENDPOINT_NO_QUORUM;
+    assert_true(member_read_has_failed(&endpoint));
+    endpoint.has_quorum = true;
+    assert_false(member_read_has_failed(&endpoint));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_combination_of_signs_has_one_verdict),
+        cmocka_unit_test(a_rejected_agent_says_nothing_about_reads),
         cmocka_unit_test(a_port_that_only_accepts_connections_is_no_response),
     };
     return cmocka_run_group_tests_name("member_health", tests, NULL, NULL);

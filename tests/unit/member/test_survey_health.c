@@ -11,6 +11,7 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/client/etcd/etcd_wire.h"
 #include "usher/member/join/observe.h"
 
 static struct fake_world fake;
@@ -182,11 +183,101 @@ static void only_started_members_that_the_poll_missed_are_queried(void **state)
     assert_true(fake.status_calls == 1 && fake.metric_reads == 0);
 }
 
+/* The third member's results, beyond those of the fake world. */
+static struct {
+    const char *first_vars, *later_vars; /* the leader's /debug/vars; NULL = no response */
+    bool leaves_requests_waiting;
+    struct etcd_status status;
+} third;
+
+static void ask_about_third(void *self, struct member_query *queries, size_t count, struct deadline deadline)
+{
+    stub_ask(&fake.members, self, queries, count, deadline);
+    for (struct member_query *query = queries; query < queries + count; query++) {
+        const char *vars = fake.metric_reads <= 1 ? third.first_vars : third.later_vars;
+        query->replication = (struct replication){0};
+        if (query->reads_replication && vars != NULL)
+            query->replication = etcd_wire_read_replication(vars, strlen(vars), query->about);
+        query->was_left_waiting = third.leaves_requests_waiting;
+        if (member_id_is_known(third.status.member)) {
+            query->responded = TRI_YES;
+            query->sees_leader = true;
+            query->status = third.status;
+        }
+    }
+}
+
+static void use_third(const char *first_vars, const char *later_vars)
+{
+    memset(&third, 0, sizeof third);
+    third.first_vars = first_vars;
+    third.later_vars = later_vars;
+    fake.metric_reads = 0;
+    fake.world.etcd.ask = ask_about_third;
+}
+
+#define VARS(commit, member, match)                                                                                    \
+    "{\n\"raft.status\": {\"commit\":" #commit ",\"progress\":{\"" #member "\":{\"match\":" #match "}}}\n}"
+
+static void traffic_counts_only_once_the_member_has_caught_up(void **state)
+{
+    static const struct {
+        const char *name, *first, *later;
+        bool is_healthy;
+    } rows[] = {
+        {"idle", VARS(90, 3, 90), NULL, true},
+        {"distant, under writes", VARS(90, 3, 80), VARS(100, 3, 90), true},
+        {"catching up", VARS(90, 3, 10), VARS(90, 3, 89), false},
+        {"only another member is reported", VARS(90, 2, 90), VARS(90, 2, 90), false},
+        {"an invalid index", VARS(90, 3, -1), NULL, false},
+        {"no response", NULL, NULL, false},
+        {"a proxy hides the path", "404 page not found", NULL, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        use_third(rows[i].first, rows[i].later);
+        if (is_healthy() != rows[i].is_healthy)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
+static void an_unanswered_request_counts_only_on_the_members_host(void **state)
+{
+    struct member *member = &fake.view.list.members[2];
+
+    (void)state;
+    use_third(VARS(90, 3, 90), NULL);
+    third.leaves_requests_waiting = true;
+    member->peer_urls = (struct url_list){.count = 1, .url = {"http://third:2380"}};
+    member->client_urls = (struct url_list){.count = 1, .url = {"http://third:2379"}};
+    assert_false(is_healthy());
+    member->client_urls = (struct url_list){.count = 1, .url = {"http://proxy:2379"}};
+    assert_true(is_healthy());
+}
+
+static void the_applied_index_counts_only_after_a_missed_read(void **state)
+{
+    (void)state;
+    use_third(NULL, NULL);
+    third.status = (struct etcd_status){.member = {3}, .raft_index = 9000, .raft_applied_index = 10};
+    fake.view.endpoints[0].raft_index = 9000;
+    assert_true(is_healthy());
+    fake.view.endpoints[2].member.value = 3;
+    fake.view.endpoints[2].state = ENDPOINT_NO_QUORUM;
+    assert_false(is_healthy());
+    third.status.raft_applied_index = 9000;
+    assert_true(is_healthy());
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
     const struct CMUnitTest tests[] = {
         TEST(a_member_with_traffic_to_the_leader_is_healthy),
+        TEST(traffic_counts_only_once_the_member_has_caught_up),
+        TEST(an_unanswered_request_counts_only_on_the_members_host),
+        TEST(the_applied_index_counts_only_after_a_missed_read),
         TEST(the_position_in_the_member_list_does_not_matter),
         TEST(a_member_needs_both_traffic_and_a_connection),
         TEST(a_single_burst_of_traffic_is_not_enough),

@@ -63,5 +63,7 @@ bool etcd_wire_read_quota(const char *text, size_t bytes, int64_t *out_bytes);
 
 /* Parses the fsync and commit histograms, and the member's progress. Returns false if one is missing or invalid. */
 bool etcd_wire_read_disk_counters(const char *text, size_t bytes, struct disk_counters *out);
+/* Parses the replication to `target` from the Raft status in /debug/vars. */
+struct replication etcd_wire_read_replication(const char *text, size_t bytes, struct member_id target);
 /* Parses the peer metrics about `target` from Prometheus text. */
 void etcd_wire_read_peer_metrics(const char *text, size_t bytes, struct member_id target, struct peer_metrics *out);

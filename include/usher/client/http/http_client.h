@@ -106,6 +106,7 @@ struct http_reply {
     size_t body_bytes;
     char problem[256]; /* the error text, if not ANSWERED */
     int64_t took_ms;
+    int64_t connect_ms; /* the part of it until the TCP connection was established; 0 = reused or unknown */
 };
 
 /* Returns true for a complete response with status 200. */
