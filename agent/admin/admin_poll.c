@@ -8,7 +8,14 @@
 
 enum { FIRST_POLL_MS = 5000, MEMBERS_POLL_MS = 2000, STATUS_MS = 2000 };
 
-/* Adds the configured endpoints and the local member's client URLs or, if there are none, the local endpoint. */
+static bool has_local_member(const struct settings *settings)
+{
+    return settings->client_urls.count > 0 && settings->local_endpoint_is_known;
+}
+
+/* Adds the configured endpoints and the local member's URLs. Its advertised URL may fail on its own host, where a
+ * name can resolve to 127.0.1.1. A local endpoint that is only the default may be another etcd's, so it is the last
+ * resort. */
 static void add_configured_endpoints(const struct admin_command *admin, struct poll_request *request)
 {
     const struct settings *settings = admin->settings;
@@ -16,7 +23,7 @@ static void add_configured_endpoints(const struct admin_command *admin, struct p
     observe_add_known_addresses(&admin->usher, request);
     for (size_t i = 0; i < settings->client_urls.count; i++)
         observe_add_address(request, settings->client_urls.url[i], false);
-    if (request->address_count == 0)
+    if (request->address_count == 0 || has_local_member(settings))
         observe_add_address(request, settings->local_endpoint, false);
 }
 
@@ -93,19 +100,27 @@ static void poll_all(struct admin_command *admin)
     remember_members(admin);
 }
 
+static bool read_local_status(const struct admin_command *admin, struct etcd_status *out)
+{
+    const struct settings *settings = admin->settings;
+
+    if (settings->client_urls.count > 0 && admin_read_status(admin, settings->client_urls.url[0], out))
+        return true;
+    return has_local_member(settings) && admin_read_status(admin, settings->local_endpoint, out);
+}
+
 /* In a split brain the member list may come from either cluster. A command is about that of the local member or, while
  * that does not respond, about the recorded one. */
 static bool is_list_of_other_cluster(const struct admin_command *admin, struct cluster_id *out_ours)
 {
     const struct cluster_view *view = &admin->usher.view;
-    const struct url_list *urls = &admin->settings->client_urls;
     struct etcd_status local;
     struct cluster_id ours = admin->recorded_cluster;
     bool is_in_doubt = cluster_id_differs(ours, view->cluster);
 
     for (size_t i = 0; i < view->endpoint_count; i++)
         is_in_doubt |= cluster_id_differs(view->endpoints[i].cluster, view->cluster);
-    if (is_in_doubt && urls->count > 0 && admin_read_status(admin, urls->url[0], &local))
+    if (is_in_doubt && read_local_status(admin, &local))
         ours = local.cluster;
     if (!cluster_id_differs(ours, view->cluster))
         return false;

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "usher/cluster/etcd_flags.h"
 #include "usher/util/typed_text.h"
 #include "usher/volume/password.h"
 
@@ -60,6 +61,42 @@ static void warn_of_surprises(enum settings_command command, const struct settin
     }
 }
 
+/* A single machine is a valid cluster, so this is no refusal. */
+static void warn_of_unchecked_bootstrap(const struct settings *settings)
+{
+    const struct join_settings *join = &settings->join;
+    struct message warning;
+
+    if (join->bootstrap != BOOTSTRAP_ONCE || join->has_set_record || settings_name_another_member(settings))
+        return;
+    message_set(&warning, "the endpoints name only this member, so a bootstrap cannot check for an existing cluster");
+    message_next(&warning, "if there are other members, list their client URLs in --endpoints (USHER_ENDPOINTS)");
+    log_message(LOG_LEVEL_WARN, NULL, &warning);
+}
+
+/* An etcd that was started without the launcher runs with these variables until its next restart. */
+static void warn_of_refused_variables(const struct settings *settings)
+{
+    const char *file = getenv("ETCD_CONFIG_FILE");
+    struct message warning;
+
+    if (file != NULL && file[0] != '\0' && !etcd_config_is_planned(file, settings->plan_dir)) {
+        message_set(&warning, "ETCD_CONFIG_FILE is set, so etcd-usher-exec will refuse to start etcd");
+        message_seen(&warning, "etcd would read only %.300s, and the agent does not read that file", file);
+        message_next(&warning,
+                     "before etcd restarts, replace this variable with the file's settings, as ETCD_* variables");
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
+    for (char *const *variable = environ; *variable != NULL; variable++) {
+        if (!etcd_variable_overrides_plan(*variable))
+            continue;
+        message_set(&warning, "%.*s is set, so etcd-usher-exec will refuse to start etcd", (int)strcspn(*variable, "="),
+                    *variable);
+        message_next(&warning, "remove this variable before etcd restarts");
+        log_message(LOG_LEVEL_WARN, NULL, &warning);
+    }
+}
+
 struct settings *command_read_settings(const struct command *command, int argc, char *argv[], enum usher_exit *out_exit)
 {
     struct settings *settings = calloc(1, sizeof *settings);
@@ -79,6 +116,11 @@ struct settings *command_read_settings(const struct command *command, int argc, 
     log_setup(settings->log_format, settings->log_level, command->alias != NULL ? command->alias : command->name);
     warn_of_typos();
     warn_of_surprises(command->settings, settings);
+    if (command->settings == SETTINGS_FOR_INIT || command->settings == SETTINGS_FOR_SIDECAR ||
+        command->settings == SETTINGS_FOR_PREFLIGHT) {
+        warn_of_unchecked_bootstrap(settings);
+        warn_of_refused_variables(settings);
+    }
     return settings;
 }
 

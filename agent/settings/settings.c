@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "settings_etcd.h"
 #include "settings_parse.h"
 #include "usher/util/age_key.h"
 #include "usher/util/typed_text.h"
@@ -335,9 +336,9 @@ static void fill_local_defaults(struct settings *settings, char *const environme
             snprintf(settings->pod_namespace, NAME_BYTES, "%s", bounded_text_c(&text));
         bounded_text_done(&text);
     }
-    if (settings->local_endpoint[0] == '\0')
-        snprintf(settings->local_endpoint, URL_BYTES, "%s://127.0.0.1:2379",
-                 settings->client_urls.count > 0 && url_is_https(settings->client_urls.url[0]) ? "https" : "http");
+    settings->local_endpoint_is_known = settings->local_endpoint[0] != '\0';
+    if (!settings->local_endpoint_is_known)
+        settings_choose_local_endpoint(settings, find_variable(environment, "ETCD_LISTEN_CLIENT_URLS"));
     settings->join.has_set_record = settings->set_record[0] != '\0';
     if (settings->join.lost_data == DATA_POLICY_UNKNOWN)
         settings->join.lost_data = settings->join.has_set_record ? DATA_POLICY_ACT : DATA_POLICY_REFUSE;
@@ -395,6 +396,15 @@ static const char *find_value(size_t row, const char *const values[SPELLING_COUN
     return alias_value;
 }
 
+/* A command that may find no quorum needs the address of every member. ETCDCTL_ENDPOINTS need not have them all,
+ * because one is enough for etcdctl. */
+static bool needs_listed_members(enum settings_command command, const struct settings *settings,
+                                 const struct settings_given *given)
+{
+    return (profiles[command].rows & (FOR_AGENT | FOR_RESCUE)) != 0 &&
+           (given->endpoints_are_etcdctls || !settings_name_another_member(settings));
+}
+
 static bool row_is(size_t i, const char *flag) { return strcmp(settings_table[i].flag, flag) == 0; }
 
 bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[],
@@ -429,11 +439,15 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
         given.peer_url |= value != NULL && row_is(i, "peer-url");
         given.snapshot_every |= value != NULL && row_is(i, "snapshot-every");
         given.endpoints |= value != NULL && (row_is(i, "endpoints") || row_is(i, "remote-endpoints"));
+        given.endpoints_are_etcdctls |= value != NULL && strcmp(source, "ETCDCTL_ENDPOINTS") == 0;
     }
+    given.etcd_config_file = find_variable(environment, "ETCD_CONFIG_FILE");
     given.etcd_listen_urls = find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL &&
                              find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;
     fill_local_defaults(settings, environment, &problems);
     add_schemes(settings, environment);
+    if (needs_listed_members(command, settings, &given))
+        settings_add_listed_members(settings, find_variable(environment, "ETCD_INITIAL_CLUSTER"));
     if (!uses_record(command, settings))
         settings->set_record[0] = '\0';
     settings_check(command, settings, &given, &problems);

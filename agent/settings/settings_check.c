@@ -69,6 +69,21 @@ static void check_name(const struct settings *settings, struct usher_error *prob
             settings->join.name);
 }
 
+static void check_peer_url(const struct settings *settings, const struct settings_given *given,
+                           struct usher_error *problems)
+{
+    if (settings->join.peer_urls.count > 0 || given->peer_url)
+        return;
+    settings_problem(
+        problems,
+        "--peer-url is missing: the peer URLs that etcd will advertise (or set ETCD_INITIAL_ADVERTISE_PEER_URLS)");
+    if (given->etcd_config_file != NULL && given->etcd_config_file[0] != '\0' && !settings->render_config)
+        settings_problem(problems,
+                         "ETCD_CONFIG_FILE: the agent does not read %.300s; replace this variable with the file's "
+                         "settings, as ETCD_* variables",
+                         given->etcd_config_file);
+}
+
 static void check_schedule(const struct settings *settings, const struct settings_given *given,
                            struct usher_error *problems)
 {
@@ -165,16 +180,13 @@ void settings_check(enum settings_command command, const struct settings *settin
         return;
     check_name(settings, problems);
     check_schedule(settings, given, problems);
-    if (settings->join.peer_urls.count == 0 && !given->peer_url)
-        settings_problem(
-            problems,
-            "--peer-url is missing: the peer URLs that etcd will advertise (or set ETCD_INITIAL_ADVERTISE_PEER_URLS)");
+    check_peer_url(settings, given, problems);
     if (is_init && settings->endpoint_count + settings->remote_endpoint_count == 0 && !given->endpoints)
         settings_problem(problems, "--endpoints is missing: the client URLs of the running members, or of all planned "
                                    "members; they show whether a cluster already exists");
     if (!url_is_valid(settings->local_endpoint))
-        settings_problem(problems, "--local-endpoint: invalid value \"%s\": expected http(s)://HOST:PORT",
-                         settings->local_endpoint);
+        settings_problem(problems, "--local-endpoint: invalid value \"%s\": expected http(s)://HOST:PORT%s",
+                         settings->local_endpoint, url_syntax_hint(settings->local_endpoint));
     if (settings->render_config && !given->etcd_listen_urls)
         settings_problem(problems,
                          "--render-config needs all of etcd's settings as ETCD_* variables of this container, and "

@@ -1,6 +1,7 @@
 /* The parsers of single values. On failure each says what is allowed; settings_problem() collects these messages. */
 #include "settings_parse.h"
 
+#include <arpa/inet.h>
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -9,8 +10,6 @@
 
 #include "usher/cluster/duration.h"
 #include "usher/util/typed_text.h"
-
-enum { ENTRY_BYTES = SETTING_TEXT_BYTES + 1 }; /* one more, so that an overlong entry can be detected */
 
 bool parse_text(const char *text, char *out, size_t out_bytes, struct usher_error *err)
 {
@@ -100,8 +99,7 @@ bool url_is_valid(const char *url)
     return host.start[0] != '[' && memchr(host.start, ':', host.length) == NULL;
 }
 
-/* Copies the next non-empty entry of a list, trimmed, and advances *list. False at the end. */
-static bool next_entry(const char **list, const char *separators, char out[ENTRY_BYTES])
+bool parse_next_entry(const char **list, const char *separators, char out[ENTRY_BYTES])
 {
     size_t length;
 
@@ -111,6 +109,16 @@ static bool next_entry(const char **list, const char *separators, char out[ENTRY
     copy_trimmed(*list, length, " \t", out, ENTRY_BYTES);
     *list += length;
     return length > 0;
+}
+
+const char *url_syntax_hint(const char *url)
+{
+    struct url_parts parts = url_split(url);
+    char text[INET6_ADDRSTRLEN];
+    struct in6_addr address;
+    bool is_ipv6 = url_span_copy(parts.host, text, sizeof text) && inet_pton(AF_INET6, text, &address) == 1;
+
+    return is_ipv6 && !parts.is_bracketed ? "; an IPv6 address needs brackets, as in [fd00::1] or [$(POD_IP)]" : "";
 }
 
 static bool check_entry_length(const char *entry, struct usher_error *err)
@@ -125,12 +133,12 @@ bool parse_urls(const char *text, struct url_list *out, struct usher_error *err)
     struct url_list list = {0};
     char entry[ENTRY_BYTES];
 
-    while (next_entry(&text, ",", entry)) {
+    while (parse_next_entry(&text, ",", entry)) {
         size_t length = strlen(entry);
         if (!check_entry_length(entry, err))
             return false;
         if (!url_is_valid(entry) || length >= URL_BYTES)
-            return usher_error_set(err, "URLs of the form http(s)://HOST:PORT");
+            return usher_error_set(err, "URLs of the form http(s)://HOST:PORT%s", url_syntax_hint(entry));
         if (list.count >= MEMBER_URLS_MAX)
             return usher_error_set(err, "at most %d URLs", MEMBER_URLS_MAX);
         memcpy(list.url[list.count++], entry, entry[length - 1] == '/' ? length - 1 : length);
@@ -174,11 +182,12 @@ bool parse_endpoints(const char *text, char (*endpoints)[URL_BYTES], size_t *cou
 {
     char entry[ENTRY_BYTES];
 
-    while (next_entry(&text, ",\r\n", entry)) {
+    while (parse_next_entry(&text, ",\r\n", entry)) {
         if (!check_entry_length(entry, err))
             return false;
         if (strlen(entry) >= URL_BYTES || !is_endpoint(entry))
-            return usher_error_set(err, "entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN");
+            return usher_error_set(err, "entries of the form http(s)://HOST:PORT, dns:NAME:PORT or srv:DOMAIN%s",
+                                   url_syntax_hint(entry));
         if (*count >= ENDPOINT_TEXTS_MAX)
             return usher_error_set(err, "at most %d entries", ENDPOINT_TEXTS_MAX);
         memcpy(endpoints[(*count)++], entry, strlen(entry) + 1);
@@ -190,7 +199,7 @@ bool parse_names(const char *text, size_t max, char (*names)[NAME_BYTES], size_t
 {
     char entry[ENTRY_BYTES];
 
-    while (next_entry(&text, ",", entry)) {
+    while (parse_next_entry(&text, ",", entry)) {
         if (!check_entry_length(entry, err))
             return false;
         if (*count >= max)

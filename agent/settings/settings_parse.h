@@ -3,6 +3,10 @@
 
 #include "usher/settings/settings.h"
 
+enum { ENTRY_BYTES = SETTING_TEXT_BYTES + 1 }; /* one more, so that an overlong entry can be detected */
+
+/* Copies the next non-empty entry of a list, trimmed, and advances *list. False at the end. */
+bool parse_next_entry(const char **list, const char *separators, char out[ENTRY_BYTES]);
 bool parse_text(const char *text, char *out, size_t out_bytes, struct usher_error *err);
 bool parse_directory(const char *text, char *out, size_t out_bytes, struct usher_error *err);
 bool parse_unsigned(const char *text, unsigned max, unsigned *out, struct usher_error *err);
@@ -11,6 +15,8 @@ bool parse_urls(const char *text, struct url_list *out, struct usher_error *err)
 bool parse_endpoints(const char *text, char (*endpoints)[URL_BYTES], size_t *count, struct usher_error *err);
 bool parse_names(const char *text, size_t max, char (*names)[NAME_BYTES], size_t *count, struct usher_error *err);
 bool url_is_valid(const char *url);
+/* For an invalid URL: returns "; " and its likely mistake, or "". */
+const char *url_syntax_hint(const char *url);
 /* Turns etcdctl's HOST:PORT into a URL. Leaves every other text unchanged. */
 void endpoint_add_scheme(char endpoint[URL_BYTES], bool uses_tls);
 bool is_off(const char *text);
@@ -116,6 +122,8 @@ void variable_of(const char *program, const char *flag, char out[64]);
 /* The settings that were given, even with an invalid value, so that they are not also reported as missing. */
 struct settings_given {
     bool peer_url, endpoints, etcd_listen_urls, snapshot_every;
+    bool endpoints_are_etcdctls;  /* they come from ETCDCTL_ENDPOINTS */
+    const char *etcd_config_file; /* ETCD_CONFIG_FILE; NULL or "" = not set */
 };
 
 /* Cross-checks after all values are read: adds one line per problem to `problems`. */

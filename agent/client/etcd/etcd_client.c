@@ -19,6 +19,9 @@ bool etcd_client_init(struct etcd_client *client, const struct settings *setting
     memset(client, 0, offsetof(struct etcd_client, held));
     client->settings = settings;
     client->tls = tls_of(&settings->tls);
+    client->local_tls = client->tls;
+    if (settings->tls.server_name[0] == '\0')
+        client->local_tls.server_name = settings->local_server_name;
     client->remote_tls = tls_of(&settings->remote_tls);
     client->login.is_wanted = true;
     return http_client_new(wake_fd, &client->http, err);
@@ -147,6 +150,8 @@ bool etcd_client_is_remote(const struct etcd_client *client, const char *address
 
 const struct http_tls *etcd_client_tls(const struct etcd_client *client, const char *address)
 {
+    if (client->settings->local_server_name[0] != '\0' && url_equals(client->settings->local_endpoint, address))
+        return &client->local_tls;
     for (size_t i = 0; i < client->dns_count; i++)
         if (url_equals(client->dns[i].url, address))
             return &client->dns[i].tls;

@@ -49,7 +49,7 @@ bool etcd_check_trial(void *client, const char *url, struct deadline deadline, s
     is_checked = etcd_client_init(own, settings, -1, err);
     snprintf(host, sizeof host, local.is_bracketed ? "[%.*s]" : "%.*s", (int)local.host.length, local.host.start);
     if (settings->tls.server_name[0] == '\0')
-        own->tls.server_name = host;
+        own->tls.server_name = settings->local_server_name[0] != '\0' ? settings->local_server_name : host;
     is_checked = is_checked && check(own, url, deadline, out, err);
     etcd_client_done(own);
     free(own);

@@ -110,6 +110,24 @@ static const struct record_readers *register_as_reader(struct usher *usher, stru
     return NULL;
 }
 
+/* The client URLs of these members are guesses, so only their peer URLs can prove that they are down. */
+static void check_listed_peers(struct usher *usher)
+{
+    const struct settings *settings = usher->settings;
+    const char *urls[ENDPOINT_TEXTS_MAX];
+    enum reach reach[ENDPOINT_TEXTS_MAX] = {REACH_UNKNOWN};
+    size_t count = settings->listed_peer_count;
+
+    if (count == 0)
+        return;
+    for (size_t i = 0; i < count; i++)
+        urls[i] = settings->listed_peers[i];
+    usher->world->network.probe(usher->world->self, urls, count, deadline_in_ms(REACHABILITY_MS), reach);
+    for (size_t i = 0; i < count; i++)
+        if (reach[i] != REACH_REFUSED && reach[i] != REACH_NO_NAME)
+            memcpy(usher->facts.bootstrap.listed_peer, settings->listed_peers[i], URL_BYTES);
+}
+
 void observe_other_agents(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
@@ -123,6 +141,7 @@ void observe_other_agents(struct usher *usher)
         bootstrap_peers_trust_empty(&usher->view, agents);
     facts->bootstrap = bootstrap_peers_evaluate(facts, agents, register_as_reader(usher, &readers), before_us, count);
     check_older_volumes(usher, agents);
+    check_listed_peers(usher);
     /* An agent with another name does not count. */
     usher->observed.is_first_endpoint = facts->bootstrap.bootstrapper[0] == '\0' ? TRI_YES : TRI_NO;
 }

@@ -47,4 +47,6 @@ struct bootstrap_facts {
     /* An endpoint whose agent would also bootstrap: each of us is first in its own --endpoints, and once:NAME matches
      * both, or we read different set records. */
     char rival[URL_BYTES];
+    /* A peer URL of ETCD_INITIAL_CLUSTER at which a member may run; "" = none. */
+    char listed_peer[URL_BYTES];
 };

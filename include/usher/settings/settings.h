@@ -92,8 +92,13 @@ struct settings {
     char wal_dir[PATH_BYTES];    /* "" = <data_dir>/member/wal */
     size_t endpoint_count;
     char endpoints[ENDPOINT_TEXTS_MAX][URL_BYTES]; /* unparsed: URL, dns:NAME:PORT, srv:DOMAIN */
+    /* The peer URLs of the other members in ETCD_INITIAL_CLUSTER, unless --endpoints names another member. */
+    size_t listed_peer_count;
+    char listed_peers[ENDPOINT_TEXTS_MAX][URL_BYTES];
     char local_endpoint[URL_BYTES];
-    char etcd_version[VERSION_BYTES]; /* of the etcd that will be started; "" = unknown */
+    bool local_endpoint_is_known;      /* it was given, or etcd listens there; false = only etcd's default */
+    char local_server_name[URL_BYTES]; /* the host to verify at `local_endpoint`; "" = that URL's own */
+    char etcd_version[VERSION_BYTES];  /* of the etcd that will be started; "" = unknown */
     struct tls_settings tls, remote_tls;
     size_t remote_endpoint_count; /* --remote-endpoints: addresses that use the --remote-* credentials */
     char remote_endpoints[ENDPOINT_TEXTS_MAX][URL_BYTES];
@@ -209,6 +214,8 @@ enum settings_command {
  * handles --help and --version. */
 USHER_MUST_CHECK bool settings_read(enum settings_command command, int argc, char *const argv[],
                                     char *const environment[], struct settings *out, struct usher_error *err);
+/* Returns false if every endpoint is a URL of the local etcd, so that no existing cluster could be found. */
+bool settings_name_another_member(const struct settings *settings);
 /* Returns `environment` plus each given flag as its variable, so that a child command gets the same settings without
  * secrets in its arguments. The array ends with NULL and borrows from `environment`; release it with one free().
  * Returns NULL without memory. */

@@ -38,7 +38,8 @@ static void each_invalid_input_has_its_exact_message(void **state)
         {SETTINGS_FOR_INIT, "--peer-url=http://a:1/x",
          "--peer-url: invalid value \"http://a:1/x\": expected " URLS_HINT},
         {SETTINGS_FOR_INIT, "--peer-url=http://::1:2380",
-         "--peer-url: invalid value \"http://::1:2380\": expected " URLS_HINT},
+         "--peer-url: invalid value \"http://::1:2380\": expected " URLS_HINT
+         "; an IPv6 address needs brackets, as in [fd00::1] or [$(POD_IP)]"},
         {SETTINGS_FOR_INIT, "--peer-url=", "--peer-url: invalid value \"\": expected at least one URL"},
         {SETTINGS_FOR_INIT, "--endpoints=a:2379/v3",
          "--endpoints: invalid value \"a:2379/v3\": expected entries of the form http(s)://HOST:PORT, dns:NAME:PORT or "

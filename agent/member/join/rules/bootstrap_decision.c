@@ -50,6 +50,8 @@ static enum reason outside_objection(const struct join_facts *facts)
 {
     if (cluster_id_is_known(facts->bootstrap.remembered))
         return REASON_CLUSTER_REMEMBERED;
+    if (facts->bootstrap.listed_peer[0] != '\0')
+        return REASON_SOMETHING_ANSWERS;
     if (facts->bootstrap.rival[0] != '\0')
         return REASON_BOOTSTRAPPERS_DISAGREE;
     if (facts->bootstrap.unresponsive[0] != '\0')

@@ -62,7 +62,7 @@ struct held_stream {
 struct etcd_client {
     const struct settings *settings; /* borrowed */
     struct http_client *http;
-    struct http_tls tls, remote_tls;
+    struct http_tls tls, local_tls, remote_tls;
     char checked_ca[PATH_MAX]; /* the CA file of etcd_read_certificate(), since `http` keeps the pointer */
     struct etcd_login login;
     struct cached_cluster cached;
