@@ -14,7 +14,7 @@
 enum trial_setup {
     TRIAL_NOT_POSSIBLE = 0, /* a limit of the launcher, which says nothing about etcd */
     TRIAL_READY,
-    TRIAL_CANNOT_START, /* a listen address cannot be bound; the reason was printed */
+    TRIAL_CANNOT_START, /* a listen address is unusable; the reason was printed */
 };
 
 enum { HOST_BYTES = 128, ADDRESSES_MAX = 64 };
@@ -199,6 +199,20 @@ static bool shorten_election(char **args)
     return override(args, &heartbeat) && override(args, &election);
 }
 
+/* No peer reaches etcd's default peer listener. One that is set to localhost may be behind a proxy, and is accepted.
+ * If no listener is set at all, `ask-version` may lack etcd's flags. */
+static bool check_peer_listener(const struct launch_plan *plan, char **args)
+{
+    if (plan->peer_urls[0] == '\0' || url_is_host_local(plan->peer_urls) ||
+        etcd_setting_value(args, "listen-peer-urls", "ETCD_LISTEN_PEER_URLS") != NULL ||
+        etcd_setting_value(args, "listen-client-urls", "ETCD_LISTEN_CLIENT_URLS") == NULL)
+        return true;
+    print_message(
+        "--listen-peer-urls (ETCD_LISTEN_PEER_URLS) is not set, so etcd would listen only on localhost:2380, ",
+        "and no member could reach it at ", plan->peer_urls, END);
+    return false;
+}
+
 /* Makes etcd a single member, in temporary directories, on loopback ports. All other settings are kept,
  * because any of them may prevent the start. The real ports are only bound and released. */
 static enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char **args, const struct trial_place *place)
@@ -225,6 +239,8 @@ static enum trial_setup rewrite_for_trial(const struct launch_plan *plan, char *
                                   .port = join3(":", place->port != NULL ? place->port : "0", "")};
     enum trial_setup setup = listeners.port != NULL ? TRIAL_READY : TRIAL_NOT_POSSIBLE;
 
+    if (!place->has_data && !check_peer_listener(plan, args))
+        return TRIAL_CANNOT_START;
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         if (all[i].value == NULL || (all[i].value[0] != '\0' && !override(args, &all[i])))
             return TRIAL_NOT_POSSIBLE;

@@ -128,6 +128,13 @@ bool url_is_localhost(const char *url)
     return url_span_is(host, "localhost") || url_span_is(host, "127.0.0.1") || url_span_is(host, "::1");
 }
 
+bool url_is_host_local(const char *url)
+{
+    struct url_span host = url_split(url).host;
+
+    return url_is_localhost(url) || url_span_is(host, "0.0.0.0") || url_span_is(host, "::");
+}
+
 bool url_has_host_of(const char *a, const char *b)
 {
     struct url_parts url_a = url_split(a), url_b = url_split(b);

@@ -46,6 +46,8 @@ uint16_t url_port(const char *url);
 bool url_is_https(const char *url);
 /* True for localhost, 127.0.0.1 and [::1], as in etcd's defaults. Such a URL leads every machine to itself. */
 bool url_is_localhost(const char *url);
+/* Also true for 0.0.0.0 and [::], which lead to the host that dials them. */
+bool url_is_host_local(const char *url);
 /* True for an endpoint that stands for several URLs: dns:NAME:PORT or srv:DOMAIN. */
 bool url_needs_lookup(const char *endpoint);
 /* Compares as text, ignoring case and one trailing slash. An empty URL is unknown, and equals nothing. */
