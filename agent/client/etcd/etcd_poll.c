@@ -451,6 +451,7 @@ static void on_no_response(struct probe *probe, enum request_type request_type, 
     if (request_type == REQUEST_STATUS || request_type == REQUEST_LOCAL_LIST || probe->is_removed)
         return;
     probe->endpoint->reach = reach_of(probe, reply);
+    probe->endpoint->was_closed = reply->tcp_accepted && !reply->has_timed_out && !reply->was_cut_short;
     probe->endpoint->has_responded_before =
         http_client_has_reached(probe->poll->client->http, probe->endpoint->address);
     if (probe->access == REASON_UNKNOWN)

@@ -1,5 +1,6 @@
 #include "join_loop.h"
 
+#include "member/messages/network_cause.h"
 #include "usher/member/join/apply.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/join/plan.h"
@@ -8,8 +9,22 @@
 #include "usher/member/messages/wait_details.h"
 #include "usher/member/restore/restore.h"
 #include "usher/util/log.h"
+#include "usher/volume/wal_header.h"
 
 enum { WAIT_LINE_EVERY_MS = 10 * 1000, UNDO_ADD_MS = 3000 };
+
+static void write_lock_message(struct usher *usher)
+{
+    struct message *message = &usher->progress.message;
+
+    message_set(message, "%s", reason_sentence(REASON_ETCD_LIVES_UNPLANNED));
+    message_seen(message, "another process holds the lock on %s/member/snap/db", usher->settings->data_dir);
+    message_next(message,
+                 "if that is this member's etcd, check that it listens at %s (--local-endpoint). Otherwise stop the "
+                 "etcd that is still running on this volume. On network storage such as NFS, a failed node keeps its "
+                 "lock until the server releases it. Do not delete or replace the file",
+                 usher->settings->local_endpoint);
+}
 
 static void write_message(struct usher *usher, const struct join_decision *decision)
 {
@@ -25,12 +40,17 @@ static void write_message(struct usher *usher, const struct join_decision *decis
         .wait_details = wait_details,
     };
 
+    if (decision->reason == REASON_ETCD_LIVES_UNPLANNED && wal_etcd_holds_lock(usher->settings->data_dir) == TRI_YES) {
+        write_lock_message(usher);
+        return;
+    }
     wait_details_describe(usher, decision, wait_details, sizeof wait_details);
     if (decision->reason == REASON_LEARNER_BEFORE_US)
         details.gone_learner = usher_probe_learner(usher);
     if (join_needs_restore(&usher->facts, decision))
         details.restore_advice = restore_advice(usher);
     message_for_join(&usher->facts, decision, &details, &usher->progress.message);
+    network_cause_explain(usher, decision, &usher->progress.message);
 }
 
 /* Saves the facts for `etcd-usher explain`, once per decision. Best effort: nothing else depends on them. */
@@ -186,6 +206,12 @@ bool join_iteration(struct usher *usher, struct join_iteration *out_iteration, s
         iteration.again_in_ms = next_poll_ms(usher, decision);
     *out_iteration = iteration;
     return true;
+}
+
+void join_report_lock(struct usher *usher)
+{
+    write_lock_message(usher);
+    log_wait(usher, REASON_ETCD_LIVES_UNPLANNED);
 }
 
 void join_end_wait(struct usher *usher) { usher->progress.waiting_for = REASON_UNKNOWN; }

@@ -19,6 +19,8 @@ USHER_MUST_CHECK bool join_iteration(struct usher *usher, struct join_iteration 
  * repeats it every 10 s with its duration. */
 enum usher_exit join_run(struct usher *usher, struct deadline deadline, struct usher_error *err);
 
+/* Reports that the join waits for the lock on the database. Unlike an iteration, it writes no start plan. */
+void join_report_lock(struct usher *usher);
 /* Call this when etcd runs, although the last iteration was a wait. */
 void join_end_wait(struct usher *usher);
 /* Call this before applying a decision that the loop did not make, so that its plan does not get the last message. */

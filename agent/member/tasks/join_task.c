@@ -43,11 +43,23 @@ static int64_t join(const struct iteration *iteration)
     return joined.again_in_ms > 0 ? joined.again_in_ms : joined.is_finished || joined.is_refused ? AGAIN_MS : 1;
 }
 
+/* Without a plan, the launcher has started no etcd. One that runs without the launcher would have opened its port. */
+static bool waits_for_lock(const struct iteration *iteration)
+{
+    return iteration->usher->facts.etcd_runs_here == TRI_YES && iteration->plan == PLAN_UNKNOWN &&
+           iteration->own.port_accepts == TRI_NO && iteration->port_accepted_at_ms < 0 && may_join(iteration);
+}
+
 static void run_iteration(void *memory, const struct iteration *iteration)
 {
     (void)memory;
     if (iteration->own.port_accepts == TRI_YES)
         join_end_wait(iteration->usher);
+    if (waits_for_lock(iteration)) {
+        join_report_lock(iteration->usher);
+        iteration_note(iteration, join_action_name(JOIN_WAIT), REASON_ETCD_LIVES_UNPLANNED,
+                       &iteration->usher->progress.message);
+    }
     if (iteration->own.port_accepts != TRI_NO || iteration->usher->facts.etcd_runs_here == TRI_YES ||
         iteration->asked != LEAVE_NOT_ASKED)
         return;

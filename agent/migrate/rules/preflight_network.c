@@ -23,6 +23,24 @@ static bool is_out_of_reach(const struct preflight_facts *facts, size_t member)
     return (join_member_is_elsewhere(facts->join, member) || is_healthy_but_unreachable) && !has_no_name(facts, member);
 }
 
+static bool is_at_localhost(const struct preflight_facts *facts, size_t member)
+{
+    return is_out_of_reach(facts, member) &&
+           url_is_host_local(facts->join->view->list.members[member].peer_urls.url[0]);
+}
+
+static bool any_is_out_of_reach(const struct preflight_facts *facts, struct finding *finding)
+{
+    finding->about = preflight_matching_members(facts, is_out_of_reach);
+    if (preflight_matching_members(facts, is_at_localhost) != 0) {
+        preflight_replace_fix(finding,
+                              "no other host can reach a peer URL at localhost. Make that etcd listen on a reachable "
+                              "address (--listen-peer-urls and --initial-advertise-peer-urls), then register it:");
+        finding->paste = "etcdctl member update MEMBER_ID --peer-urls=URL";
+    }
+    return finding->about != 0;
+}
+
 static bool is_unclear(const struct preflight_facts *facts, size_t member)
 {
     return join_member_url_has_reach(facts->join, member, REACH_UNKNOWN);
@@ -156,7 +174,7 @@ static const struct preflight_row rows[] = {
             "process on the node"},
     {SEVERITY_STOP, NULL, WHEN(.any_member = has_no_name), SEEN_PEER_URLS, .reason = REASON_NAME_UNKNOWN,
      .command = COMMAND_REACH_MEMBERS},
-    {SEVERITY_STOP, NULL, WHEN(.any_member = is_out_of_reach), SEEN_PEER_URLS, .reason = REASON_MEMBER_ELSEWHERE,
+    {SEVERITY_STOP, NULL, WHEN(.custom = any_is_out_of_reach), SEEN_PEER_URLS, .reason = REASON_MEMBER_ELSEWHERE,
      .command = COMMAND_REACH_MEMBERS},
     {SEVERITY_STOP, "peer-not-trusted", WHEN(.holds = peer_certificate_is_read, .any_member = is_distrusted),
      SEEN_MEMBERS, .sentence = "this pod's etcd would not trust the peer certificates of these members",

@@ -29,6 +29,7 @@ struct endpoint_view {
     char address[URL_BYTES];
     bool is_remembered; /* a remembered client URL, not one from --endpoints */
     enum endpoint_state state;
+    bool was_closed;           /* it accepted the connection, and closed it without a response */
     enum reach reach;          /* distinguishes a refused connection from a timeout; both are UNREACHABLE */
     bool has_responded_before; /* to this process; set only if it does not respond now */
     struct cluster_id cluster;

@@ -10,7 +10,8 @@
     X(203, RECORD_NOT_READABLE, "record-not-readable", "J16",                                                          \
       "cannot read the set record, so it is unknown whether a cluster exists or is being restored",                    \
       "check that the agent can read the ConfigMap or file named by --set-record (RBAC, API server, file "             \
-      "permissions). If the error names an invalid key, correct its value; do not empty the set record")               \
+      "permissions). If the error names an invalid key, correct its value; do not empty the set record. "              \
+      "If a service mesh intercepts the connection, keep the pods out of the mesh (chart: serviceMesh=out)")           \
     X(204, RECORD_HAS_CLUSTER, "record-has-cluster", "J16",                                                            \
       "the set record names an existing cluster, but none of its members responds",                                    \
       "start the members that have data; this pod then joins automatically. If they run at other addresses, add one "  \
@@ -28,7 +29,8 @@
     X(209, SOMETHING_ANSWERS, "something-answers", "J15, J16",                                                         \
       "an endpoint accepts connections, but does not respond as an etcd member",                                       \
       "correct the error reported for that endpoint (TLS, authentication or a wrong port). If a port mapping accepts " \
-      "every connection, also start the agents on the other machines, so that they can report their state")            \
+      "every connection, also start the agents on the other machines, so that they can report their state. "           \
+      "If the proxy of a service mesh responds, keep the pods out of the mesh (chart: serviceMesh=out)")               \
     X(213, ENDPOINTS_UNKNOWN, "endpoints-unknown", "J15",                                                              \
       "cannot determine whether any member is running at the endpoints",                                               \
       "correct the error reported for each endpoint; the usual cause is a DNS server that does not respond")           \
