@@ -9,15 +9,22 @@
 #include "launcher.h"
 #include "usher/cluster/duration.h"
 #include "usher/launcher/control_protocol.h"
+#include "usher/launcher/trial_protocol.h"
 
-static int connect_to_sidecar(void)
+enum { RETRY_MS = 200 };
+/* Long enough for the other agents to notice a scale-down (ROUND_MOST_MS in member/tasks/scale_down.c), and to remove
+ * several members. It also delays each restart of a pod whose sidecar is down. */
+enum { WITHOUT_SIDECAR_MS = 60 * 1000 };
+
+/* Connects to a socket in the plan directory. Returns -1 on failure. */
+static int connect_to(const char *name, int type)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd;
 
-    if (!concatenate(address.sun_path, sizeof address.sun_path, plan_directory(), "/" CONTROL_SOCKET_NAME, END))
+    if (!concatenate(address.sun_path, sizeof address.sun_path, plan_directory(), "/", name, END))
         return -1;
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    fd = socket(AF_UNIX, type | SOCK_CLOEXEC, 0);
     if (fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
         close(fd);
         fd = -1;
@@ -82,16 +89,50 @@ static long leave_limit_ms(void)
     return ms + 2000;
 }
 
-int control_leave(void)
+static int ask_sidecar(long long until_ms)
 {
     static const char line[] = CONTROL_LEAVE_HOOK "\n";
-    int fd = connect_to_sidecar();
+    int fd = connect_to(CONTROL_SOCKET_NAME, SOCK_STREAM);
     int code = -1;
 
     if (fd < 0)
         return -1;
-    if (write(fd, line, sizeof line - 1) == (ssize_t)(sizeof line - 1))
-        code = read_responses(fd, now_ms() + leave_limit_ms());
+    if (send(fd, line, sizeof line - 1, MSG_NOSIGNAL) == (ssize_t)(sizeof line - 1))
+        code = read_responses(fd, until_ms);
     close(fd);
+    return code;
+}
+
+static bool etcd_runs(void)
+{
+    int fd = connect_to(ETCD_STOP_SOCKET, SOCK_DGRAM);
+
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
+}
+
+/* If this pod was scaled down, another agent removes its member, and may need its vote for that. etcd then exits. */
+static int wait_without_sidecar(long long until_ms)
+{
+    long long give_up_at_ms = now_ms() + WITHOUT_SIDECAR_MS;
+    int code = -1;
+
+    print_message("the sidecar is down: etcd keeps running for up to a minute, ",
+                  "so that another agent can remove this member if it was scaled down", END);
+    while (code < 0 && now_ms() < until_ms && now_ms() < give_up_at_ms && etcd_runs()) {
+        poll(NULL, 0, RETRY_MS);
+        code = ask_sidecar(until_ms);
+    }
+    return code;
+}
+
+int control_leave(void)
+{
+    long long until_ms = now_ms() + leave_limit_ms();
+    int code = ask_sidecar(until_ms);
+
+    if (code < 0 && now_ms() < until_ms && getenv("KUBERNETES_SERVICE_HOST") != NULL && etcd_runs())
+        return wait_without_sidecar(until_ms);
     return code;
 }

@@ -86,6 +86,8 @@ void report_proxy_variables(void);
 void stop_socket_open(void);
 /* Right before exec: from now on, a datagram on those sockets sends SIGTERM or SIGKILL to the calling process. */
 void stop_socket_arm(void);
+/* After etcd has exited: closes ETCD_STOP_SOCKET, which tells the preStop hook so. */
+void stop_socket_close(void);
 /* True if a datagram has arrived on ETCD_KILL_SOCKET. Consumes it. */
 bool kill_socket_was_used(void);
 /* Binds ETCD_RESTART_SOCKET: a datagram sends SIGIO to the calling process, which must have blocked it. Best effort. */
@@ -130,7 +132,8 @@ void run_trial_before_init(char **argv);
 void run_restore_trial(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal);
 
 /* Sends "leave evaluate exec-hook" to the sidecar, and prints its progress and verdict. Waits at most for
- * USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour. Returns its exit code; -1 = no response. */
+ * USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour. Returns its exit code; -1 = no response.
+ * In Kubernetes, it retries for up to a minute if the sidecar is down and etcd runs. */
 int control_leave(void);
 
 /* Runs argv as a child, forwards signals, reaps children, and returns the exit status for main. With --leave-first,

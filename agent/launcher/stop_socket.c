@@ -47,6 +47,13 @@ void stop_socket_arm(void)
     signal_on_datagram(kill_socket, SIGKILL);
 }
 
+void stop_socket_close(void)
+{
+    if (stop_socket >= 0)
+        close(stop_socket);
+    stop_socket = -1;
+}
+
 bool kill_socket_was_used(void)
 {
     char byte;

@@ -108,6 +108,7 @@ static int take_exits(struct supervisor *self)
     }
     if (self->leave_child > 0)
         kill(self->leave_child, SIGKILL);
+    stop_socket_close();
     exit_log_finish();
     if (!has_hook_run && !self->is_stopping)
         exit_log_save_status(status);

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from bed.process import wait_until
-from test_launcher import LAUNCHER, bed, write_plan  # noqa: F401 (bed is a fixture)
+from test_launcher import LAUNCHER, Sidecar, bed, write_plan  # noqa: F401 (bed is a fixture)
 from test_trial import make_etcd
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="needs root for a PID namespace")
@@ -30,7 +30,14 @@ class Container:
         assert self.process.stdout.readline() == "up\n"
 
     def run_hook(self):
-        subprocess.run([LAUNCHER, "leave"], env=self.env, capture_output=True, timeout=30)
+        """Outside Kubernetes, the hook does not wait for a sidecar."""
+        subprocess.run([LAUNCHER, "leave"], env={"USHER_PLAN_DIR": self.env["USHER_PLAN_DIR"]}, capture_output=True, timeout=30)
+
+    def start_waiting_hook(self, limit="50s"):
+        hook = subprocess.Popen([LAUNCHER, "leave"], env={**self.env, "USHER_LEAVE_TIMEOUT": limit}, stderr=subprocess.DEVNULL)
+        with pytest.raises(subprocess.TimeoutExpired):
+            hook.wait(1)
+        return hook
 
     def request_restart(self):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sidecar:
@@ -76,6 +83,26 @@ def test_a_kill_during_the_hook_is_a_failure_unless_the_sidecar_sent_it(containe
         launcher, = children_of(container.process.pid)
         os.kill(children_of(launcher)[0], signal.SIGKILL)
     assert container.stop() == code
+
+
+def test_without_a_sidecar_the_hook_waits_until_etcd_exits(container):
+    container.start()
+    hook = container.start_waiting_hook()
+    container.let_etcd_exit(0)
+    assert hook.wait(20) == 1
+    assert container.stop() == 0
+
+
+def test_without_a_sidecar_the_hook_keeps_its_time_limit(container):
+    container.start()
+    assert container.start_waiting_hook("2s").wait(30) == 1
+
+
+def test_the_hook_asks_a_sidecar_that_has_restarted(container, bed):  # noqa: F811
+    container.start()
+    hook = container.start_waiting_hook()
+    Sidecar(bed, "done 0 left gone\n")
+    assert hook.wait(20) == 0
 
 
 def test_a_crash_ends_the_container_at_once(container):
