@@ -74,7 +74,7 @@ static const struct {
     {"EtcdHung", .reason = "etcd-hung"},
     {"FlagsDiffer", .sentence = "this member's etcd flags differ from those of an existing member"},
     {"ForeignRecord", .reason = "foreign-record"},
-    {"GhostRemoved", .reason = "ghost-remove"},
+    {"GhostRemoved", .sentence = "the agent has removed the member of another pod, which was scaled down"},
     {"GhostUnproven", .sentence = "a member is down, and is not removed because it may belong to another StatefulSet"},
     {"JoinRefused", .sentence = "the agent refuses to start or join this member until an administrator acts"},
     {"LeaderMoved", .sentence = "the agent has transferred the leadership to another member"},

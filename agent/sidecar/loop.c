@@ -20,6 +20,8 @@ enum { ITERATION_LONG_MS = 500, ITERATION_AFTER_LONG_MS = 100 };
 enum { PROBE_EVERY_MS = 25, ITERATION_COMING_UP_MS = 50, COMING_UP_MS = 60 * 1000 };
 /* How long a task may keep using the result of one poll. */
 enum { POLL_VALID_MS = 1000 };
+/* An ordinary restart is released sooner, and no other task should delay it. */
+enum { SHORT_HOLD_MS = 2000 };
 
 bool sidecar_init(struct sidecar *sidecar, const struct settings *settings, const struct world *world,
                   const struct record_store *store_or_null, const struct leave_channel *channel,
@@ -200,6 +202,19 @@ static void run_iteration(struct sidecar *sidecar)
         iteration_again_in(&sidecar->iteration, ITERATION_AFTER_LONG_MS);
 }
 
+/* These tasks run after the hold's decision, which must not rest on a poll that has aged while they waited. */
+static void run_tasks_during_hold(struct sidecar *sidecar)
+{
+    const struct iteration *iteration = &sidecar->iteration;
+
+    if (iteration->leaving_since_ms < 0 || sidecar->report.leave != REASON_STAY_COMES_BACK ||
+        iteration_now_ms(iteration) - iteration->leaving_since_ms < SHORT_HOLD_MS)
+        return;
+    for (size_t i = 0; i < task_count; i++)
+        if ((task_table[i].flags & TASK_DURING_HOLD) != 0)
+            run_task(sidecar, i);
+}
+
 /* Returns true if no leave request is pending afterwards. */
 static bool answer_leave_request(struct sidecar *sidecar)
 {
@@ -207,6 +222,7 @@ static bool answer_leave_request(struct sidecar *sidecar)
         sidecar->iteration.leaving_since_ms = -1;
     else
         run_tasks(sidecar, PHASE_WHEN_ASKED);
+    run_tasks_during_hold(sidecar);
     return sidecar->iteration.leaving_since_ms < 0;
 }
 

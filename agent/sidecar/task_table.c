@@ -44,8 +44,10 @@ const struct task_row task_table[] = {
     {&task_orphan, PHASE_AS_TIME_ALLOWS, 0},
     /* a learner that was added and never started */
     {&task_blocker, PHASE_AS_TIME_ALLOWS, 0},
-    /* a dead member of our set that was scaled down */
-    {&task_ghost, PHASE_AS_TIME_ALLOWS, 0},
+    /* a scaled-down member of our set that its own agent does not remove */
+    {&task_scale_down, PHASE_AS_TIME_ALLOWS, TASK_DURING_HOLD},
+    /* the same, if it is dead and its pod is gone */
+    {&task_ghost, PHASE_AS_TIME_ALLOWS, TASK_DURING_HOLD},
     /* any dead member, with --janitor-after */
     {&task_janitor, PHASE_AS_TIME_ALLOWS, 0},
     /* our peer URLs in the member list */

@@ -21,6 +21,8 @@ enum task_flag {
     /* It runs although the set record has another owner. In a copied namespace, any other task would act on the
      * original's members and backups. */
     TASK_FOR_ANY_OWNER = 1 << 2,
+    /* It also runs while our pod's restart is held, because the hold may be waiting for its work. */
+    TASK_DURING_HOLD = 1 << 3,
 };
 
 struct task_row {

@@ -73,7 +73,9 @@ def assert_accepts_writes(pod):
 
 @contextlib.contextmanager
 def stalled_drain(api, pods):  # noqa: F811
-    """Scales down the last pod, and takes over its stop socket to freeze its sidecar between the drain and the removal."""
+    """Scales down the last pod, and takes over its stop socket to freeze its sidecar between the drain and the removal.
+
+    The cluster needs --ghost-after, or the other agents complete the removal."""
     drained = pods[-1]
     wait_until(lambda: accepts_membership_changes(pods[0]), "the peers have been connected for 5 s")
     path = next(drained.folder.rglob("etcd.sock"))
@@ -119,7 +121,7 @@ def test_four_to_three_survives_the_failure_of_the_leader(bed, api):  # noqa: F8
 
 def test_a_further_scale_down_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
     """If two others had left by the time that the drained etcd exits, one of two voters would remain."""
-    pods = cluster(bed, api, 4)
+    pods = cluster(bed, api, 4, ghost_after="5m")
     with stalled_drain(api, pods):
         api.replicas = 1
         with terminating(api, pods[1:3]):
@@ -192,7 +194,7 @@ def test_replace_does_not_rely_on_an_etcd_that_waits_for_a_watch(bed, api):  # n
 
 def test_a_restart_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
     """With ordinals.start, the lowest ordinal is scaled down. In a restart, it would wait for the higher ones."""
-    pods = cluster(bed, api, 4)
+    pods = cluster(bed, api, 4, ghost_after="5m")
     pods = pods[1:] + pods[:1]
     api.start = 1
     with contextlib.ExitStack() as eviction, stalled_drain(api, pods):
@@ -203,7 +205,7 @@ def test_a_restart_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
 
 def test_an_ordered_restart_waits_for_the_removal_of_a_drained_member(bed, api):  # noqa: F811
     """OrderedReady recreates no higher ordinal while a pod terminates, but the removal does not need that pod."""
-    pods = cluster(bed, api, 4)
+    pods = cluster(bed, api, 4, ghost_after="5m")
     api.policy = "OrderedReady"
     with contextlib.ExitStack() as eviction, stalled_drain(api, pods):
         pods[3].etcd.wait(30)
@@ -215,7 +217,7 @@ def test_an_ordered_restart_waits_for_the_removal_of_a_drained_member(bed, api):
 
 def test_the_leave_command_does_not_rely_on_a_drained_member(bed, api):  # noqa: F811
     """The command does not read the StatefulSet. If both members left, the drained one would be one of two voters."""
-    pods = cluster(bed, api, 4)
+    pods = cluster(bed, api, 4, ghost_after="5m")
     with stalled_drain(api, pods):
         for pod in (pods[2], pods[1]):
             subprocess.run([pod.usher, "leave", "--leave-timeout=2s"], env=pod.env(), timeout=30)

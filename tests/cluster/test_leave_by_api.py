@@ -20,11 +20,11 @@ def api(bed):
         yield api
 
 
-def cluster(bed, api, size, **how):
+def cluster(bed, api, size, ghost_after=None, **how):
     pods = bed.set(size, **{**FLAGS, **how})
     api.replicas = size
     for pod in pods:
-        api.start_pod(pod).wait_ready()
+        api.start_pod(pod, **({"USHER_GHOST_AFTER": ghost_after} if ghost_after else {})).wait_ready()
     bed.settle(pods)
     return pods
 
@@ -133,8 +133,8 @@ def hide_from_agent(bed, pod, hidden):
 
 
 def test_a_dead_member_that_has_just_joined_goes_first(bed, api):
-    """etcd-2 was recorded after the agent of etcd-1 last read the set record."""
-    pods = cluster(bed, api, 3)
+    """etcd-2 was recorded after the agent of etcd-1 last read the set record. With --ghost-after, etcd-0 does not remove it first."""
+    pods = cluster(bed, api, 3, ghost_after="5m")
     pods[2].kill()
     complete = hide_from_agent(bed, pods[1], pods[2])
     bed.record_path("west").write_text(json.dumps(complete))

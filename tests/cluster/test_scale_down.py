@@ -54,7 +54,8 @@ def test_a_removed_etcd_is_killed_and_a_restarting_one_is_not(bed, api):
 
 def test_a_stuck_agent_does_not_block_the_next_removal(bed, api):
     pods = cluster(bed, api, 4)
-    pods[3].sidecar.kill()
+    for pod in (pods[0], pods[1], pods[3]):  # an agent that stays would remove etcd-3
+        pod.sidecar.kill()
     api.replicas = 2
     api.delete(pods[3])
     api.end(pods[2])

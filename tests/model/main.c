@@ -56,6 +56,7 @@ int main(int argc, char **argv)
     model_promote(is_quick);
     model_leave(is_quick);
     model_stopping();
+    model_scale_down();
     model_converge(is_quick);
     model_join(is_quick);
     return rules_print() ? 0 : 1;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "member/tasks/rules/dead_member.h"
+#include "member/tasks/rules/scale_down_decision.h"
 #include "usher/destructive/destructive.h"
 #include "usher/member/entry_points.h"
 #include "usher/member/join/apply.h"
@@ -188,7 +189,8 @@ static void dead_run(struct dead_removal *removal, const struct dead_kind *kind,
 
 /* --- after a scale-down --- */
 /* Runs on voters, and removes ghosts: members of our set that were scaled down without leaving. The members are asked
- * for their status a few times per --ghost-after. While all of them respond, the Kubernetes API is not called. */
+ * for their status a few times per --ghost-after, and when scale_down.c finds a pod gone. While all of them respond,
+ * the Kubernetes API is not called. */
 
 enum { API_MS = 1000 };
 
@@ -198,14 +200,12 @@ struct ghost_memory {
     struct member_id reported; /* the suspect that was already reported */
 };
 
-static bool ghost_applies(const struct iteration *iteration)
+/* A suspect may be a restarting pod of another site, which is not worth a warning. */
+static int64_t ghost_delay_ms(const struct ghost_memory *memory, const struct settings *settings)
 {
-    const struct usher *usher = iteration->usher;
+    bool is_immediate = settings->ghost_after_is_default && scale_down_removes_members(settings->leave);
 
-    return usher->world->has_kubernetes && iteration->own.answered && iteration_is_serving_voter(iteration) &&
-           !iteration->is_stopping && !iteration->state.other_cluster_is_recorded &&
-           usher->record.state == RECORD_CLUSTER && cluster_id_equals(usher->record.cluster, iteration->cluster) &&
-           cluster_id_equals(usher->view.cluster, iteration->cluster);
+    return is_immediate && !memory->is_suspect ? 0 : settings->ghost_after_ms;
 }
 
 /* Reads our pod, its StatefulSet, and the scaled-down pod. A failed read proves nothing. */
@@ -274,15 +274,16 @@ static struct dead_decision check_ghost(void *own, const struct iteration *itera
         .our_uid = usher->settings->pod_uid};
     struct dead_decision decision;
 
+    /* The API is read last, so that a scale-up cancels the removal until the last moment. */
+    if (connectivity == CONNECTIVITY_DISCONNECTED)
+        survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &facts.dead.health);
     *out_target =
         dead_find_down(iteration, true, facts.is_down) ? ask_api(memory, iteration, &facts) : (struct member_id){0};
     if (!member_id_is_known(*out_target))
         memory->reported = (struct member_id){0};
     if (memory->is_suspect && member_id_equals(memory->reported, *out_target))
         return dead_forget(&memory->removal.watch);
-    if (connectivity == CONNECTIVITY_DISCONNECTED)
-        survey_health(usher->world, &usher->view, POLL_ENDED_EARLY, &facts.dead.health);
-    decision = ghost_decide(&memory->removal.watch, *out_target, &facts, usher->settings->ghost_after_ms);
+    decision = ghost_decide(&memory->removal.watch, *out_target, &facts, ghost_delay_ms(memory, usher->settings));
     if (!memory->is_suspect)
         return decision;
     if (decision.action == DEAD_REMOVE)
@@ -296,7 +297,7 @@ static void run_ghost(void *own, const struct iteration *iteration)
     struct ghost_memory *memory = own;
     const struct dead_kind kind = {
         .memory = memory,
-        .is_applicable = ghost_applies,
+        .is_applicable = iteration_may_remove_scaled_down,
         .needs_record = true,
         .check = check_ghost,
         .why = "it was scaled down, and its pod no longer exists",
@@ -308,6 +309,9 @@ static void run_ghost(void *own, const struct iteration *iteration)
         .trusts_traffic_counter = true, /* its pod is gone */
     };
 
+    if (iteration->ghost_check_is_requested)
+        memory->removal.again_at_ms = 0;
+    iteration_request_ghost_check(iteration, false);
     dead_run(&memory->removal, &kind, iteration);
 }
 

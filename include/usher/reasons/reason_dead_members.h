@@ -1,4 +1,4 @@
-/* 5xx: removal of other members that are dead. Columns as in reason.h. */
+/* 5xx: removal of other members that are dead or scaled down. Columns as in reason.h. */
 #pragma once
 
 #define USHER_REASONS_DEAD_MEMBERS(X)                                                                                  \
@@ -23,4 +23,9 @@
     X(507, PODS_WAIT_FOR_US, "pods-wait-for-us", "Dead members",                                                       \
       "this pod needs a quorum to become ready, but OrderedReady holds back the next pods",                            \
       "if those pods are the missing voters, recreate the StatefulSet with podManagementPolicy Parallel "              \
-      "(docs/kubernetes.md)")
+      "(docs/kubernetes.md)")                                                                                          \
+    X(508, SCALE_DOWN_QUORUM, "scale-down-quorum", "Quorum rule",                                                      \
+      "cannot remove the member of a scaled-down pod yet: too few healthy voters would remain",                        \
+      "start the voters that are down, or scale the StatefulSet up again")                                             \
+    X(509, SCALE_DOWN_REMOVE, "scale-down-remove", "Leave",                                                            \
+      "removing the member of a scaled-down, terminating pod, because its own agent has not", NO_REMEDY)

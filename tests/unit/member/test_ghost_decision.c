@@ -60,7 +60,11 @@ static void set_unknown(void) { facts.set.answer = API_UNKNOWN; }
 static void another_set(void) { snprintf(facts.set.uid, UID_BYTES, "new-uid"); }
 static void another_name(void) { snprintf(facts.set.name, NAME_BYTES, "other"); }
 static void own_pod_unknown(void) { facts.own_pod.answer = API_UNKNOWN; }
-static void own_pod_terminating(void) { facts.own_pod.is_deleted = true; }
+static void own_pod_terminating_with_its_data(void)
+{
+    facts.own_pod.is_deleted = true;
+    facts.own_pod.data_volume = facts.own_pod.wal_volume = VOLUME_EPHEMERAL;
+}
 static void own_pod_recreated(void) { facts.our_uid = "earlier"; }
 static void own_uid_not_known(void) { facts.our_uid = "", facts.own_pod.uid[0] = '\0'; }
 static void own_pod_orphaned(void) { facts.own_pod.set_uid[0] = facts.set.uid[0] = '\0'; }
@@ -133,7 +137,7 @@ static const struct row {
     ROW(another_set, 0, DEAD_UNKNOWN),
     ROW(another_name, 0, DEAD_UNKNOWN),
     ROW(own_pod_unknown, 0, DEAD_UNKNOWN),
-    ROW(own_pod_terminating, 0, DEAD_UNKNOWN),
+    ROW(own_pod_terminating_with_its_data, 0, DEAD_UNKNOWN),
     ROW(own_pod_recreated, 0, DEAD_UNKNOWN),
     ROW(own_uid_not_known, 0, DEAD_UNKNOWN),
     ROW(own_pod_orphaned, 0, DEAD_UNKNOWN),

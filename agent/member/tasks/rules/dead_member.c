@@ -1,8 +1,6 @@
 #include "dead_member.h"
 
-#include <string.h>
-
-#include "usher/member/tasks/rules/leave_decision.h"
+#include "scale_down_decision.h"
 #include "usher/member/tasks/rules/member_owner.h"
 
 static struct dead_decision decided(enum dead_action action, enum reason reason)
@@ -45,16 +43,6 @@ static struct dead_decision dead_decide(struct dead_watch *watch, struct member_
 }
 
 /* --- after a scale-down --- */
-/* True if the StatefulSet owns our pod and still wants it, and the pod is not terminating. */
-static bool set_is_ours(const struct ghost_facts *facts)
-{
-    const struct pod_facts *pod = &facts->own_pod;
-
-    return leave_pod_is_deleted(pod, facts->our_uid) == TRI_NO && pod->set_uid[0] != '\0' &&
-           facts->set.answer == API_FOUND && strcmp(pod->set_uid, facts->set.uid) == 0 &&
-           strcmp(pod->set_name, facts->set.name) == 0 && stateful_set_excludes(&facts->set, pod->ordinal) == TRI_NO;
-}
-
 static struct member_id choose(const struct ghost_facts *facts, bool is_proven, int64_t *out_ordinal)
 {
     const struct member_owners owners = {.record = facts->record, .set = &facts->set, .peer_urls = facts->peer_urls};
@@ -63,7 +51,7 @@ static struct member_id choose(const struct ghost_facts *facts, bool is_proven, 
 
     if (view->live != LIVE_REACHABLE || facts->record->state != RECORD_CLUSTER ||
         !cluster_id_equals(facts->record->cluster, view->cluster) || ours == NULL || ours->is_learner ||
-        !set_is_ours(facts))
+        !scale_down_spares_us(&facts->own_pod, &facts->set, facts->our_uid))
         return (struct member_id){0};
     for (size_t i = 0; i < view->list.count; i++) {
         const struct member *member = &view->list.members[i];

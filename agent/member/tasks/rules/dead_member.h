@@ -52,7 +52,7 @@ struct dead_decision dead_forget(struct dead_watch *watch);
 /* Decides whether to remove a dead member left by a scale-down, for example because its node failed meanwhile
  * (README.md, Dead members; --ghost-after).
  *
- * A voter's sidecar removes the member once all of this has held continuously for --ghost-after: it is in our set
+ * A voter's sidecar removes the member once all of this has held continuously for `after_ms`: it is in our set
  * record, our pod's StatefulSet no longer wants its ordinal, its pod is gone (404), no endpoint responds with its ID,
  * and the peer metrics of a quorum of voters show it as disconnected. A learner that never started is removed without
  * the delay, because it blocks every join. Nothing is removed while replicas is 0, while the StatefulSet is deleted,

@@ -42,11 +42,9 @@ static int64_t count_members_ahead(const struct leave_facts *leave)
     return ahead;
 }
 
-/* The healthy voters ahead may remove themselves while we do. True if the quorum would not survive that. etcd would
- * accept all these removals, because it counts a drained or stalled member as active. */
-static bool must_not_overtake(const struct leave_facts *leave)
+/* etcd would accept all these removals, because it counts a drained or stalled member as active. */
+bool removal_must_not_overtake(const struct cluster_facts *cluster, struct member_id voter, int64_t its_ordinal)
 {
-    const struct cluster_facts *cluster = &leave->cluster;
     const struct member_owners owners = cluster_member_owners(cluster);
     const struct quorum_health health = cluster_lasting_health(cluster);
     size_t ahead = 0, remaining = 0, healthy = 0;
@@ -54,13 +52,9 @@ static bool must_not_overtake(const struct leave_facts *leave)
     for (size_t i = 0; i < cluster->view->list.count; i++) {
         const struct member *member = &cluster->view->list.members[i];
         int64_t ordinal = -1;
-        bool is_ours = member_id_equals(member->id, cluster->ours);
-        if (is_ours && (member->is_learner || !health.is_healthy[i]))
-            return false; /* the quorum loses no vote with us */
-        if (is_ours || member->is_learner)
+        if (member_id_equals(member->id, voter) || member->is_learner)
             continue;
-        if (health.is_healthy[i] && member_owner_is_scaled_down(&owners, member, &ordinal) &&
-            ordinal > leave->ordinal) {
+        if (health.is_healthy[i] && member_owner_is_scaled_down(&owners, member, &ordinal) && ordinal > its_ordinal) {
             ahead++;
         } else {
             remaining++;
@@ -71,14 +65,24 @@ static bool must_not_overtake(const struct leave_facts *leave)
     return ahead > 0 && !cluster->set->is_ordered && remaining > 0 && healthy < quorum_size(remaining);
 }
 
+static bool costs_a_vote(const struct cluster_facts *cluster)
+{
+    const struct member *ours = member_list_find(&cluster->view->list, cluster->ours);
+    const struct quorum_health health = cluster_lasting_health(cluster);
+
+    return ours != NULL && !ours->is_learner && health.is_healthy[ours - cluster->view->list.members];
+}
+
 /* A member ahead may be dead, or its agent stuck. Each gets one election timeout, so that those behind it still go one
  * after the other. */
 bool removal_awaits_turn(const struct leave_facts *facts, int64_t waited_ms)
 {
     if (!cluster_has_member_list(&facts->cluster) || facts->asked == LEAVE_ASKED_ADMIN || facts->is_deadline_over)
         return false;
-    return must_not_overtake(facts) ||
-           waited_ms < count_members_ahead(facts) * election_timeout_or_default_ms(facts->election_timeout_ms);
+    if (costs_a_vote(&facts->cluster) &&
+        removal_must_not_overtake(&facts->cluster, facts->cluster.ours, facts->ordinal))
+        return true;
+    return waited_ms < count_members_ahead(facts) * election_timeout_or_default_ms(facts->election_timeout_ms);
 }
 
 /* Only in a terminating pod does nothing restart etcd, or report its exit as a crash. A leader is spared, because the

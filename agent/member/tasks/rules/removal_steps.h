@@ -9,6 +9,10 @@
  * both removals. */
 bool removal_awaits_turn(const struct leave_facts *facts, int64_t waited_ms);
 
+/* The healthy, scaled-down voters with higher ordinals may be removed at the same moment as `voter`. True if the quorum
+ * would not survive that. `cluster` has a member list. */
+bool removal_must_not_overtake(const struct cluster_facts *cluster, struct member_id voter, int64_t its_ordinal);
+
 /* True if another member leads, and is about to transfer the leadership because it was scaled down too. */
 bool removal_awaits_leader(const struct leave_facts *facts);
 
