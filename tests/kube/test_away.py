@@ -189,8 +189,9 @@ def lose_while_scaled_away(release, places):
     release.wait_ready(2)
 
 
+@pytest.mark.parametrize("spread", [{"usher.ghostAfter": "5m"}], indirect=True, ids=["5m"])
 def test_a_node_is_lost_while_its_pod_is_scaled_away(spread):
-    """The seat stays (it would be taken back after minutes), and so does the quorum; when it is wanted again, its data is there."""
+    """The member stays until --ghost-after has passed. After an earlier scale-up, it starts with its data."""
     release, places = spread
     writer, before = release.write(), release.ids()
     lose_while_scaled_away(release, places)
