@@ -96,7 +96,7 @@ usher:
   promoteOrphans: ""
   # How long to wait before promoting such a learner. Empty: 30s
   orphanAfter: ""
-  # How long to wait before removing a dead member whose pod was scaled down. Empty: 5m
+  # How long to wait before removing a dead member whose pod was scaled down. Empty: no wait, or 5m if leave is asked or never
   ghostAfter: ""
   # How long to wait before removing any other dead member, such as 24h, or off. Empty: off
   janitorAfter: ""
@@ -219,7 +219,7 @@ persistence:
   retentionPolicy:
     # What happens to the volumes when the StatefulSet is deleted: Retain or Delete
     whenDeleted: Retain
-    # What happens to a pod's volume in a scale-down: Retain or Delete. With Delete, an accidental scale-down also deletes the data
+    # What happens to a pod's volume in a scale-down: Retain or Delete. With Delete, a scale-down also deletes the data of members that could not leave
     whenScaled: Retain
   emptyDir:
     # Without persistence: "" (disk) or Memory
