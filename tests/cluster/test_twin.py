@@ -20,7 +20,7 @@ from twin.kind import KINDS
 pytestmark = [pytest.mark.slow, pytest.mark.always_in_ci, pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")]
 
 SEED = os.environ.get("USHER_SEED") or os.environ.get("USHER_ROTATION", "0")
-SAMPLE = ["server_certificate_with_wrong_key", "api_unavailable_and_pod_restarts"]
+SAMPLE = ["server_certificate_with_wrong_key", "dns_records_absent_and_pod_restarts"]  # neither depends on how fast a pod starts
 
 
 @pytest.fixture
@@ -32,13 +32,15 @@ def twins(bed, name):
         print(plain_bed.tails())
 
 
-def on_both(action, pair):
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        list(pool.map(action, pair))
+@pytest.fixture
+def on_both(twins):
+    """The threads last for the whole test, because a Process is killed when the thread that started it exits."""
+    with concurrent.futures.ThreadPoolExecutor(len(twins)) as pool:
+        yield lambda action, pair: list(pool.map(action, pair))
 
 
 @pytest.mark.parametrize("name", SAMPLE if IS_SAMPLE else KINDS)
-def test_no_worse_off(twins, name):
+def test_no_worse_off(twins, on_both, name):
     kind, (ours, plain) = KINDS[name], twins
     for step in (kind.prepare, Cluster.start, Cluster.start_application):
         on_both(step, twins)
@@ -49,10 +51,12 @@ def test_no_worse_off(twins, name):
     disturbances = [kind.run(cluster) for cluster in twins]
     on_both(next, disturbances)
     time.sleep(int(os.environ.get("USHER_TWIN_S", kind.seconds)))
-    wait_until(lambda: sum(client.is_served for client in plain.clients.values()) >= kind.serving, f"{kind.serving} plain members serve")
+    wait_until(lambda: kind.has_expected_effect(plain), f"{kind.serving} plain members serve")
     print("ready during the disturbance:", [pod.name for pod in ours.pods if ours.kubelet.is_ready(pod)])
     comparison.assert_no_needless_exit(ours, plain, start)
     comparison.assert_serves_now(ours, plain)
+    if kind.serving and kind.stays_ready:
+        assert_eventually(lambda: any(map(ours.kubelet.is_ready, ours.pods)), ours.readiness)
 
     on_both(list, disturbances)  # the repair
     plain.wait_served(*plain.pods)

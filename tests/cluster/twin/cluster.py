@@ -84,12 +84,12 @@ class Cluster:
             pod.etcd_flags.append("--initial-cluster=" + ",".join(f"{peer.name}=https://{pod_domain_name(peer)}:2380" for peer in self.pods))
 
     # -- Secrets --
-    def issue(self, secret, authority=None, days=2, names=None, uses="serverAuth,clientAuth"):
+    def issue(self, secret, authority=None, days=2, names=None):
         """A new certificate and key for the Secret "server" or "peer", as file name -> text."""
         names = names or ["IP:127.0.0.1", f"IP:{self.hosts.address}", "DNS:localhost", f"DNS:{headless_service(self.pods[0])}",
                           *(f"DNS:{pod_domain_name(pod)}" for pod in self.pods)]
         subject = "/O=etcd/CN=etcd-peer" if secret == "peer" else "/O=etcd"
-        files = (authority or self.authority).sign(secret, subject, f"subjectAltName={','.join(names)}\nextendedKeyUsage={uses}\n", days)
+        files = (authority or self.authority).sign(secret, subject, f"subjectAltName={','.join(names)}\nextendedKeyUsage=serverAuth,clientAuth\n", days)
         return {f"{secret}/tls.crt": files["cert"].read_text(), f"{secret}/tls.key": files["key"].read_text()}
 
     def mount(self, files):

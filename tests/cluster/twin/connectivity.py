@@ -171,7 +171,7 @@ def firewall(pods, rule):
     change("delete table ip twin")
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def new_connections_dropped(cluster):
     """As with a full connection tracking table, or a full listen queue."""
     with firewall(cluster.pods, "tcp dport 2379 tcp flags == syn drop"):

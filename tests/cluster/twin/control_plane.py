@@ -53,3 +53,14 @@ def set_record_emptied_and_all_pods_crash(cluster):
     kubelet.return_nodes(*cluster.pods)
     yield
     wait_until(lambda: kubelet.record.get("cluster-id") == cluster_id, "the record names the cluster again")
+
+
+@kind(serving=3)
+def set_record_malformed_and_all_pods_restart(cluster):
+    kubelet = cluster.kubelet
+    intact = dict(kubelet.record)
+    kubelet.api.patch_record({"data": {cluster.random.choice(["slots", "endpoints"]): "{"}})
+    kubelet.restart(*cluster.pods)
+    cluster.wait_logged(cluster.agent_pods, "sidecar", "is not valid JSON")
+    yield
+    kubelet.api.write_record(intact)

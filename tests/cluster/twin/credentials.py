@@ -34,35 +34,35 @@ def restart_agents(cluster):
         wait_until(lambda: pod.sidecar is not previous, "the kubelet restarts the agent")
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def server_certificate_with_wrong_key(cluster):
     break_handshakes(cluster, {"server/tls.crt": cluster.issue("server")["server/tls.crt"]}, "internal error")
     yield
     cluster.mount(cluster.secrets)
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def server_certificate_expired(cluster):
     break_handshakes(cluster, cluster.issue("server", days=-1), "expired")
     yield
     cluster.mount(cluster.issue("server"))
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def server_certificate_for_other_names(cluster):
     break_handshakes(cluster, cluster.issue("server", names=["DNS:other.test"]), "mismatch")
     yield
     cluster.mount(cluster.secrets)
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def server_certificate_of_other_ca(cluster):
     break_handshakes(cluster, cluster.issue("server", Authority(cluster.bed.folder, "other")), "issuer")
     yield
     cluster.mount(cluster.secrets)
 
 
-@kind(serving=2)
+@kind(serving=2, stays_ready=False)
 def server_file_missing_and_pod_restarts(cluster):
     break_handshakes(cluster, {cluster.random.choice(["server/tls.crt", "server/tls.key"]): None}, "internal error")
     cluster.kubelet.restart(cluster.victim)
@@ -71,7 +71,7 @@ def server_file_missing_and_pod_restarts(cluster):
     cluster.mount(cluster.secrets)
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def ca_file_wrong(cluster):
     cluster.mount({"server/ca.crt": Authority(cluster.bed.folder, "other").ca.read_text()})
     restart_agents(cluster)
@@ -96,7 +96,7 @@ def peer_certificate_expired_and_pod_restarts(cluster):
     cluster.mount(cluster.issue("peer"))
 
 
-@kind(serving=3, seconds=OVER_A_MINUTE_S)
+@kind(serving=3, seconds=OVER_A_MINUTE_S, stays_ready=False)
 def root_password_changed_and_pod_restarts(cluster):
     cluster.insist("auth/user/changepw", name="root", password="changed")
     cluster.root_password = "changed"
@@ -106,7 +106,7 @@ def root_password_changed_and_pod_restarts(cluster):
     cluster.mount({"auth/password": "changed"})
 
 
-@kind(serving=3, seconds=OVER_A_MINUTE_S)
+@kind(serving=3, seconds=OVER_A_MINUTE_S, stays_ready=False)
 def password_file_wrong_and_all_pods_crash(cluster):
     cluster.mount({"auth/password": "wrong"})
     cluster.kubelet.crash(*cluster.pods)
@@ -115,7 +115,7 @@ def password_file_wrong_and_all_pods_crash(cluster):
     cluster.mount(cluster.secrets)
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def password_file_missing_and_pod_restarts(cluster):
     cluster.mount({"auth/password": cluster.random.choice([None, ""])})
     cluster.kubelet.restart(cluster.victim)

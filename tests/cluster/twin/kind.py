@@ -15,10 +15,16 @@ KINDS = {}
 @dataclasses.dataclass(frozen=True)
 class Kind:
     run: Callable
-    serving: int  # at least this many plain members must serve at the end of the disturbance, or the comparison would be empty
+    # At least this many plain members must serve at the end of the disturbance, or the comparison would be empty. With 0, none may serve.
+    serving: int
     seconds: int = USUAL_S  # counted from the proof
     prepare: Callable = lambda cluster: None  # runs before the pods start
     compares_lease: bool = True
+    stays_ready: bool = True  # the client Service keeps an endpoint. It has none if no agent can read from its etcd
+
+    def has_expected_effect(self, plain):
+        count = sum(client.is_served for client in plain.clients.values())
+        return count >= self.serving if self.serving else count == 0
 
 
 def kind(**properties):

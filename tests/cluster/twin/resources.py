@@ -1,9 +1,9 @@
 """Disturbances of the clock, the disk, the CPU and file descriptors. Each affects only processes and volumes of the test."""
 import contextlib
-import email.utils
+import datetime
 import errno
-import http.client
 import os
+import re
 import resource
 import shutil
 import signal
@@ -23,42 +23,41 @@ DAY_S = 86400
 
 
 # -- The clock. libfaketime does not affect Go programs, so only the agents see a step. --
+def set_clocks(cluster, offset_s):
+    for pod in cluster.agent_pods:
+        replace_file(pod.folder / "clock", f"{offset_s:+}")
+
+
 def preload_clock(cluster):
     library = next(Path("/usr").glob("lib*/*/faketime/libfaketimeMT.so.1"), None) or next(Path("/usr").glob("lib*/faketime/libfaketimeMT.so.1"), None)
     assert library, "libfaketime is missing; run `make deps`"
+    set_clocks(cluster, 0)
     for pod in cluster.agent_pods:
-        replace_file(pod.folder / "clock", "+0")
         cluster.kubelet.agent_env[pod] = {"LD_PRELOAD": library, "FAKETIME_TIMESTAMP_FILE": pod.folder / "clock", "FAKETIME_CACHE_DURATION": 1,
                                           "FAKETIME_DONT_FAKE_MONOTONIC": 1, "FAKETIME_DISABLE_SHM": 1, "NO_FAKE_STAT": 1}
 
 
-def clock_offset_s(pod):
-    with contextlib.closing(http.client.HTTPConnection(pod.ip, 2383, timeout=10)) as connection:
-        connection.request("GET", "/version")
-        return email.utils.parsedate_to_datetime(connection.getresponse().headers["Date"]).timestamp() - time.time()
+def logged_offset_s(pod):
+    times = re.findall(r'"time":"([^"]+)"', pod.sidecar.tail())
+    return datetime.datetime.strptime(times[-1], "%Y-%m-%dT%H:%M:%S.%f%z").timestamp() - time.time()
 
 
-def step_clocks(cluster, offset_s):
-    for pod in cluster.agent_pods:
-        replace_file(pod.folder / "clock", f"{offset_s:+}")
-    for pod in cluster.agent_pods:
-        wait_until(lambda: unless_refused(lambda: abs(clock_offset_s(pod) - offset_s) < 60), "the agent's clock has stepped", every=0.5)
+def clocks_step(cluster, offset_s):
+    set_clocks(cluster, offset_s)
+    cluster.kubelet.restart(cluster.victim)
+    wait_until(lambda: not cluster.has_agents or abs(logged_offset_s(cluster.victim) - offset_s) < 600, "the agent logs the new time", every=0.5)
+    yield
+    set_clocks(cluster, 0)
 
 
-@kind(serving=3, prepare=preload_clock)
+@kind(serving=3, prepare=preload_clock, stays_ready=False)
 def clock_steps_ahead_and_pod_restarts(cluster):
-    step_clocks(cluster, cluster.random.randrange(3 * DAY_S, 400 * DAY_S))  # beyond the certificates' expiry
-    cluster.kubelet.restart(cluster.victim)
-    yield
-    step_clocks(cluster, 0)
+    yield from clocks_step(cluster, cluster.random.randrange(3 * DAY_S, 400 * DAY_S))  # beyond the certificates' expiry
 
 
-@kind(serving=3, prepare=preload_clock)
+@kind(serving=3, prepare=preload_clock, stays_ready=False)
 def clock_steps_back_and_pod_restarts(cluster):
-    step_clocks(cluster, -cluster.random.randrange(3600, 400 * DAY_S))
-    cluster.kubelet.restart(cluster.victim)
-    yield
-    step_clocks(cluster, 0)
+    yield from clocks_step(cluster, -cluster.random.randrange(3600, 400 * DAY_S))
 
 
 # -- The disk --
@@ -183,10 +182,17 @@ def throttled(cluster, processes, stopped_s, running_s=0.2):
     is_over.set()
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def cpu_of_agents_starved(cluster):
     """Each pause outlasts the deadline of a request, which the agent must not take for etcd's silence."""
     with throttled(cluster, [pod.sidecar for pod in cluster.agent_pods], cluster.random.uniform(2.1, 3), running_s=0.003):
+        yield
+
+
+@kind(serving=3, stays_ready=False)
+def agents_frozen_and_etcd_crashes(cluster):
+    with throttled(cluster, [pod.sidecar for pod in cluster.agent_pods], None):
+        assert cluster.victim.etcd.kill() == -signal.SIGKILL
         yield
 
 
@@ -213,7 +219,7 @@ def all_nodes_paused(cluster):
 # -- File descriptors --
 @contextlib.contextmanager
 def no_free_descriptor(processes):
-    """The limit is the lowest free descriptor, so that those that are open keep working. A restart of the container ends it."""
+    """Open descriptors keep working. The limit is not 0, because poll() also checks its count against it. A restart of the container ends it."""
     usual = resource.getrlimit(resource.RLIMIT_NOFILE)
     for process in processes:
         used = set(map(int, os.listdir(f"/proc/{process.popen.pid}/fd")))
@@ -224,7 +230,7 @@ def no_free_descriptor(processes):
             resource.prlimit(process.popen.pid, resource.RLIMIT_NOFILE, usual)
 
 
-@kind(serving=3)
+@kind(serving=3, stays_ready=False)
 def descriptors_of_agents_exhausted(cluster):
     with no_free_descriptor([pod.sidecar for pod in cluster.agent_pods]):
         wait_until(lambda: not any(map(cluster.kubelet.is_ready, cluster.agent_pods)), "the agents accept no probe")
