@@ -9,6 +9,7 @@
 #include "usher/client/etcd/client_parts.h"
 #include "usher/client/etcd/etcd_client.h"
 #include "usher/client/etcd/reach.h"
+#include "usher/cluster/service_name.h"
 #include "usher/cluster/version.h"
 
 enum request_type {
@@ -528,32 +529,45 @@ static bool is_own(const struct etcd_client *client, const char *address)
            url_list_contains(&client->settings->client_urls, address);
 }
 
-/* Returns NULL if the address is skipped: it is the local member's, a duplicate, or over the limit. */
-static struct probe *add_probe(struct poll_state *poll, const char *address, bool is_remembered)
+static bool is_own_service(const struct settings *settings, const char *entry)
 {
+    return service_name_is_ours(&settings->join, settings->pod_namespace, entry,
+                                settings->endpoint_count + settings->remote_endpoint_count == 1);
+}
+
+/* `entry` is the request's text that has led to the address. Returns NULL if the address is skipped: it is the local
+ * member's, a duplicate, or over the limit. */
+static struct probe *add_probe(struct poll_state *poll, const char *entry, const char *address, bool is_remembered)
+{
+    bool is_from_own_service = is_own_service(poll->client->settings, entry);
     struct cluster_view *view = poll->view;
     struct endpoint_view *endpoint;
 
     if (view->endpoint_count >= ENDPOINTS_MAX || (!poll->request->includes_own && is_own(poll->client, address)))
         return NULL;
     for (size_t i = 0; i < view->endpoint_count; i++)
-        if (url_equals(view->endpoints[i].address, address))
+        if (url_equals(view->endpoints[i].address, address)) {
+            view->endpoints[i].is_from_own_service &= is_from_own_service || is_remembered;
             return NULL;
+        }
     endpoint = &view->endpoints[view->endpoint_count];
     memset(endpoint, 0, sizeof *endpoint);
     snprintf(endpoint->address, sizeof endpoint->address, "%s", address);
     endpoint->is_remembered = is_remembered;
+    endpoint->is_from_own_service = is_from_own_service;
     endpoint->db_size_bytes = -1;
     poll->probes[view->endpoint_count] = (struct probe){.poll = poll, .endpoint = endpoint};
     return &poll->probes[view->endpoint_count++];
 }
 
-static void add_resolved(struct poll_state *poll, const struct resolved *resolved, const struct http_tls *tls,
+static void add_resolved(struct poll_state *poll, const char *entry, const struct resolved *resolved,
                          bool is_remembered)
 {
+    const struct http_tls *tls = etcd_client_tls(poll->client, entry);
+
     for (size_t i = 0; i < resolved->count; i++) {
         etcd_client_remember_name(poll->client, resolved->urls[i], resolved->names[i], tls);
-        add_probe(poll, resolved->urls[i], is_remembered);
+        add_probe(poll, entry, resolved->urls[i], is_remembered);
     }
 }
 
@@ -567,10 +581,10 @@ static void finish_lookup(struct poll_state *poll, const char *text, bool is_rem
     struct probe *probe;
 
     if (outcome == RESOLVE_FOUND) {
-        add_resolved(poll, &resolved, etcd_client_tls(poll->client, text), is_remembered);
+        add_resolved(poll, text, &resolved, is_remembered);
         return;
     }
-    probe = add_probe(poll, text, is_remembered);
+    probe = add_probe(poll, text, text, is_remembered);
     if (probe != NULL) {
         probe->endpoint->reach = outcome == RESOLVE_NO_SUCH_NAME ? REACH_NO_NAME : REACH_UNKNOWN;
         poll_settle(probe, outcome == RESOLVE_NO_SUCH_NAME ? ENDPOINT_UNREACHABLE : ENDPOINT_UNKNOWN, err.text);
@@ -596,7 +610,7 @@ static void add_endpoints(struct poll_state *poll)
             finish_lookup(poll, text, request->addresses[i].is_remembered, jobs[i], by);
             continue;
         }
-        probe = add_probe(poll, text, request->addresses[i].is_remembered);
+        probe = add_probe(poll, text, text, request->addresses[i].is_remembered);
         if (probe != NULL)
             probe->was_unresponsive = request->addresses[i].was_unresponsive;
     }

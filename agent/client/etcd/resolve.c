@@ -11,6 +11,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "usher/cluster/service_name.h"
+
 enum { SRV_ANSWER_BYTES = 8192, RESOLVER_STACK_BYTES = 256 * 1024 };
 
 /* Shared by the caller and the resolver's thread; the last of the two frees it. */
@@ -56,6 +58,16 @@ static enum resolve_outcome failed_name(struct resolve_job *job, const char *nam
                                                                                     : RESOLVE_UNANSWERED;
 }
 
+/* A pod has ndots:5, so a Service's full name is first tried in the node's search domains, where a wildcard record
+ * captures it. A trailing dot would also bypass the hosts file. The resolver's state belongs to this thread. */
+static bool disable_search_domains(void)
+{
+    if (res_init() != 0)
+        return false;
+    _res.options &= ~(unsigned long)(RES_DNSRCH | RES_DEFNAMES);
+    return true;
+}
+
 static enum resolve_outcome resolve_name(struct resolve_job *job, const char *spec)
 {
     struct url_parts parts = url_split(spec);
@@ -65,6 +77,10 @@ static enum resolve_outcome resolve_name(struct resolve_job *job, const char *sp
 
     if (parts.port < 0 || !url_span_copy(parts.host, name, sizeof name)) {
         usher_error_set(&job->err, "not of the form dns:NAME:PORT");
+        return RESOLVE_UNANSWERED;
+    }
+    if (service_name_split(parts.host).cluster_domain.length > 0 && !disable_search_domains()) {
+        usher_error_set(&job->err, "%s: cannot read the resolver's configuration", name);
         return RESOLVE_UNANSWERED;
     }
     status = getaddrinfo(name, NULL, &hints, &found);

@@ -38,6 +38,7 @@ static const struct field member_fields[] = {
 static const struct field endpoint_fields[] = {
     {"address", FIELD_TEXT, AT(endpoint_view, address)},
     {"remembered", FIELD_BOOL, AT(endpoint_view, is_remembered)},
+    {"own-service", FIELD_BOOL, AT(endpoint_view, is_from_own_service)},
     {"state", FIELD_ENUM, AT(endpoint_view, state), .names = endpoint_names},
     {"reach", FIELD_ENUM, AT(endpoint_view, reach), .names = reach_names},
     {"cluster", FIELD_ID, AT(endpoint_view, cluster)},

@@ -27,7 +27,8 @@ struct alarm_members {
 
 struct endpoint_view {
     char address[URL_BYTES];
-    bool is_remembered; /* a remembered client URL, not one from --endpoints */
+    bool is_remembered;       /* a remembered client URL, not one from --endpoints */
+    bool is_from_own_service; /* of the configured endpoints, only our own headless Service leads here */
     enum endpoint_state state;
     bool was_closed;           /* it accepted the connection, and closed it without a response */
     enum reach reach;          /* distinguishes a refused connection from a timeout; both are UNREACHABLE */

@@ -209,7 +209,7 @@ struct join_facts {
     bool plan_restores;         /* the current start plan bootstraps from a snapshot */
     /* In a restore: a pod is still terminating (true if unknown). Its etcd keeps running if its node is partitioned. */
     bool others_may_run;
-    struct stateful_set_facts set;           /* our StatefulSet; read only if an empty volume could bootstrap */
+    struct stateful_set_facts set;           /* our StatefulSet; read only if it could change the decision */
     char etcd_version[VERSION_BYTES];        /* that this pod will run: "3.6.17", "3.6" or "" = not known */
     char downgrade_to[VERSION_BYTES];        /* the downgrade target that members of 3.6 or later report; "" = none */
     enum peer_connectivity our_connectivity; /* for our entry's ID (J3, J13) */

@@ -53,6 +53,10 @@
       "the endpoints report different cluster IDs, or an unexpected cluster ID",                                       \
       "compare the reported cluster IDs, then correct --endpoints or the set record (--set-record). After a manual "   \
       "restore, the set record must contain the new cluster ID (docs/disaster-recovery.md)")                           \
+    X(184, CLUSTER_UNPROVEN, "cluster-unproven", "G7",                                                                 \
+      "not joining: the cluster at the headless Service's address lists no known pod of this set",                     \
+      "check that the Service's name resolves only to this StatefulSet's pods: a cached address expires, but a "       \
+      "wildcard DNS record or a wrong selector does not. To join that cluster, set --expect-cluster-id to its ID")     \
     X(116, FORGOTTEN_ANSWERS, "forgotten-answers", "G5",                                                               \
       "an endpoint belongs to a cluster that the set record lists as abandoned",                                       \
       "correct --endpoints. To join that cluster anyway, remove its ID from the key `forgotten` in the set record "    \

@@ -173,7 +173,7 @@ struct join_decision join_decide_by_rows(const struct join_facts *facts)
     if (join_follows_restore(facts, &decision) || join_follows_restore_permit(facts, &decision))
         return decision;
     if (join_object_to_foreign(facts, &decision) || guard_clusters(facts, &decision) ||
-        join_object_to_return(facts, &decision))
+        join_object_to_return(facts, &decision) || join_object_to_unproven(facts, &decision))
         return decision;
 
     switch (facts->wal.state) {

@@ -24,6 +24,8 @@ static bool needs_stateful_set(const struct join_facts *facts, const struct join
     bool lacks_quorum = facts->view->live != LIVE_REACHABLE && facts->view->live != LIVE_UNKNOWN;
     bool has_record = facts->record->state != RECORD_UNKNOWN && facts->record->state != RECORD_UNREADABLE;
 
+    if (decision->reason == REASON_CLUSTER_UNPROVEN)
+        return facts->has_api;
     return facts->has_api && lacks_quorum && has_record && has_to_join(facts, decision);
 }
 

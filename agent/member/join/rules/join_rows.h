@@ -56,6 +56,8 @@ bool join_copy_responds(const struct join_facts *facts);
 bool join_object_to_owner(const struct join_facts *facts, struct join_decision *out);
 /* G4: data of another cluster or slot is neither started nor archived without a permit (join_foreign.c). */
 bool join_object_to_foreign(const struct join_facts *facts, struct join_decision *out);
+/* G7: the cluster at our own headless Service is not known to be ours (join_unproven.c). */
+bool join_object_to_unproven(const struct join_facts *facts, struct join_decision *out);
 /* Decides this member's part in a restore request that is in progress (join_restore.c). */
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out);
 /* B1: decides what happens to this volume when the set replaces its cluster with a snapshot (join_restore.c). */
