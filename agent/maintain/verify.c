@@ -9,6 +9,7 @@
 #include "usher/admin/admin.h"
 #include "usher/cluster/version.h"
 #include "usher/maintain/entry_points.h"
+#include "usher/member/duplicate.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/terminal_text.h"
 
@@ -28,6 +29,22 @@ static bool has_two_clusters(const struct cluster_view *view)
             if (cluster_id_differs(view->endpoints[i].cluster, view->endpoints[k].cluster))
                 return true;
     return false;
+}
+
+/* Only one endpoint of each member is hashed, so its others must lead to the same etcd. */
+static void compare_addresses(const struct admin_command *admin, struct verify_facts *facts)
+{
+    const struct cluster_view *view = &admin->usher.view;
+
+    for (size_t i = 0; i < view->endpoint_count; i++) {
+        const struct endpoint_view *other = &view->endpoints[i];
+        const struct endpoint_view *first = cluster_view_find_endpoint(view, view->cluster, other->member);
+        if (first == NULL || first == other ||
+            duplicate_member_check(admin->world, first->address, other->address, deadline_in_ms(LIST_MS)) != TRI_YES)
+            continue;
+        admin_print(admin, "%s and %s are separate etcds with the same IDs", first->address, other->address);
+        facts->duplicate = other->member;
+    }
 }
 
 static const struct endpoint_view *serving(const struct cluster_view *view, size_t index)
@@ -193,8 +210,10 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
             deadline_is_over(check->by))
             break;
     }
-    if (admin->usher.view.live == LIVE_REACHABLE)
+    if (admin->usher.view.live == LIVE_REACHABLE) {
         print_table(admin, check);
+        compare_addresses(admin, &check->facts);
+    }
     decision = verify_decide(&check->facts);
     if (decision.action == ADMIN_DONE)
         admin_print(admin, "%s (cluster %" PRIx64 ")", reason_sentence(decision.reason),

@@ -114,6 +114,8 @@ struct admin_decision verify_decide(const struct verify_facts *facts)
         return admin_decided(ADMIN_UNKNOWN, view->access);
     if (facts->has_other_cluster)
         return admin_decided(ADMIN_REFUSE, REASON_VERIFY_TWO_CLUSTERS);
+    if (member_id_is_known(facts->duplicate))
+        return admin_decided_for(ADMIN_REFUSE, REASON_DUPLICATE_MEMBER, facts->duplicate);
     keys = compare_hashes(facts);
     if (keys.reason != REASON_UNKNOWN)
         return keys;

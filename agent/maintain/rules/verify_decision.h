@@ -8,6 +8,7 @@
 struct verify_facts {
     const struct cluster_view *view; /* with every member queried */
     bool has_other_cluster;          /* an endpoint belongs to a different cluster than the quorum */
+    struct member_id duplicate;      /* two separate etcds run as this member; 0 = none */
     /* its member list equals that of a member with a quorum; TRI_UNKNOWN = no list */
     enum tri has_same_list[MEMBERS_MAX];
     uint64_t revision; /* the highest revision of any member at the start; the hashes are taken at it */

@@ -1,4 +1,5 @@
-/* Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time.
+/* Detects a split brain: a cluster that replaced ours, or that ours replaced, is running at the same time. Or another
+ * machine runs a cluster with our own IDs (member/duplicate.h).
  *
  * A check has three steps. Each takes about a second at most and has a loop iteration of its own, so that readiness
  * stays fresh:
@@ -13,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "usher/member/duplicate.h"
 #include "usher/member/entry_points.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/tasks/task.h"
@@ -75,8 +77,23 @@ static bool are_fixed_endpoints_ours(const struct iteration *iteration)
     if (count > 0)
         usher->world->etcd.ask(usher->world->self, queries, count, deadline_in_ms(STEP_MS));
     for (size_t i = 0; i < count; i++)
-        are_ours &= queries[i].responded == TRI_YES && cluster_id_equals(queries[i].status.cluster, iteration->cluster);
+        are_ours &= queries[i].responded == TRI_YES &&
+                    cluster_id_equals(queries[i].status.cluster, iteration->cluster) &&
+                    !member_id_equals(queries[i].status.member, iteration->id);
     return are_ours;
+}
+
+/* Only a scan shows what runs on the other machines behind a dns: or srv: entry. */
+static bool is_alone_among_machines(const struct usher *usher)
+{
+    const struct settings *settings = usher->settings;
+
+    if (settings->in_kubernetes || usher->view.list.count > 1)
+        return false;
+    for (size_t i = 0; i < settings->endpoint_count; i++)
+        if (url_needs_lookup(settings->endpoints[i]))
+            return true;
+    return false;
 }
 
 /* Returns true if every other member that has started responds as a member of our cluster. */
@@ -101,8 +118,8 @@ static bool survey_others(struct split_brain_memory *memory, const struct iterat
 
 static void finish_poll(struct split_brain_memory *memory, const struct usher *usher)
 {
-    bool scans =
-        memory->members_are_suspect || cluster_id_is_known(memory->found.id) || usher->record.forgotten_count > 0;
+    bool scans = memory->members_are_suspect || cluster_id_is_known(memory->found.id) ||
+                 usher->record.forgotten_count > 0 || is_alone_among_machines(usher);
 
     survey_measure_traffic(&memory->survey, usher->world, deadline_never());
     memory->step = scans ? STEP_SCAN : STEP_POLL;
@@ -156,13 +173,15 @@ static void take_endpoint(struct split_brain_memory *memory, const struct iterat
                           const struct endpoint_view *endpoint)
 {
     bool is_identified = cluster_id_is_known(endpoint->cluster);
+    bool is_our_peer =
+        cluster_id_equals(endpoint->cluster, iteration->cluster) && !member_id_equals(endpoint->member, iteration->id);
     struct other_cluster *candidate;
 
     if (url_equals(endpoint->address, memory->found.address))
         memory->scan_is_conclusive =
             is_identified || endpoint->reach == REACH_REFUSED || endpoint->reach == REACH_NO_NAME;
-    if (cluster_id_equals(endpoint->cluster, iteration->cluster) ||
-        (!is_identified && endpoint->reach != REACH_ACCEPTS) || memory->candidate_count == CANDIDATES_MAX)
+    if (is_our_peer || (!is_identified && endpoint->reach != REACH_ACCEPTS) ||
+        memory->candidate_count == CANDIDATES_MAX)
         return;
     candidate = &memory->candidates[memory->candidate_count++];
     candidate->id = endpoint->cluster;
@@ -207,6 +226,19 @@ static bool is_related_by_member_list(const struct iteration *iteration, const c
     return is_related;
 }
 
+/* The address may also lead to our own etcd, as a virtual IP or a second name does. */
+static void inspect_duplicate(struct split_brain_memory *memory, const struct usher *usher,
+                              const struct other_cluster *candidate)
+{
+    enum tri is_duplicate = duplicate_member_check(usher->world, usher->settings->local_endpoint, candidate->address,
+                                                   deadline_in_ms(STEP_MS / 2));
+
+    if (is_duplicate == TRI_YES)
+        memory->best = *candidate;
+    else if (is_duplicate == TRI_UNKNOWN && cluster_id_equals(candidate->id, memory->found.id))
+        memory->scan_is_conclusive = false;
+}
+
 /* An etcd started without a quorum, or with other credentials, serves us nothing. Its agent reports the cluster. */
 static void inspect(struct split_brain_memory *memory, const struct iteration *iteration,
                     struct other_cluster candidate)
@@ -234,11 +266,31 @@ static void inspect(struct split_brain_memory *memory, const struct iteration *i
         facts.their_former = agent.former;
         candidate.has_quorum |= agent.is_ready;
     }
+    if (cluster_id_equals(candidate.id, iteration->cluster)) {
+        inspect_duplicate(memory, usher, &candidate);
+        return;
+    }
     facts.theirs = candidate.id;
     facts.was_related = cluster_id_equals(candidate.id, memory->found.id);
     if (other_cluster_is_related(&facts) ||
         (facts.our_entry != NULL && is_related_by_member_list(iteration, candidate.address, facts)))
         memory->best = candidate;
+}
+
+/* `restore --join`, the usual remedy, needs two cluster IDs. */
+static void describe(const struct other_cluster *other, const struct iteration *iteration, enum reason reason,
+                     struct message *out)
+{
+    if (cluster_id_differs(other->id, iteration->cluster)) {
+        message_set_reason(out, reason);
+        message_seen(out, "%s belongs to cluster %" PRIx64 ", this member to cluster %" PRIx64, other->address,
+                     other->id.value, iteration->cluster.value);
+        return;
+    }
+    message_set(out, "%s", reason_sentence(reason));
+    message_seen(out, "%s is a separate etcd that also runs as member %" PRIx64 " of cluster %" PRIx64, other->address,
+                 iteration->id.value, iteration->cluster.value);
+    message_next(out, "%s", reason_remedy(REASON_DUPLICATE_MEMBER));
 }
 
 static void set_found(struct split_brain_memory *memory, const struct iteration *iteration, int64_t now_ms)
@@ -249,9 +301,7 @@ static void set_found(struct split_brain_memory *memory, const struct iteration 
 
     memory->found = *other;
     memory->seen_at_ms = now_ms;
-    message_set_reason(&memory->warning, reason);
-    message_seen(&memory->warning, "%s belongs to cluster %" PRIx64 ", this member to cluster %" PRIx64, other->address,
-                 other->id.value, iteration->cluster.value);
+    describe(other, iteration, reason, &memory->warning);
     if (!is_new && now_ms < memory->event_at_ms)
         return;
     memory->event_at_ms = now_ms + EVENT_EVERY_MS;

@@ -98,6 +98,10 @@
     X(123, COPY_LIVES, "copy-lives", "J3",                                                                             \
       "another etcd is running with this member's ID: one of the two volumes is a copy",                               \
       "if this volume is the original, stop the other etcd. Otherwise give this pod an empty volume")                  \
+    X(183, DUPLICATE_MEMBER, "duplicate-member", "Orders",                                                             \
+      "separate etcds run with the same cluster ID and member ID",                                                     \
+      "choose the one whose data you keep. Stop etcd and the agent on all the others, move their data directories "    \
+      "to another place, and then start them with empty ones (docs/disaster-recovery.md)")                             \
     X(124, COPY_CONNECTED_WAIT, "copy-connected-wait", "J3",                                                           \
       "a voter reports this member as connected although the local etcd is down",                                      \
       NO_ACTION("nothing: the agent keeps checking for 10 s"))                                                         \
