@@ -66,6 +66,7 @@ def assert_a_new_pod_waits(pod):
     result = pod.init("--timeout=2s")
     assert result.returncode == 4 and REASON in result.stderr, result.stderr
     assert all(way_out in result.stderr for way_out in ("archive=", "start=", "--from-volume"))
+    return result.stderr
 
 
 @pytest.fixture
@@ -98,7 +99,7 @@ def test_the_wait_outlasts_writes_restarts_and_an_outage(bed, pods, stopped):
     assert_a_new_pod_waits(newest)
     start(old)
     newest.permit(f"start={member}")
-    assert_a_new_pod_waits(newest)
+    assert "start= permit is not used" in assert_a_new_pod_waits(newest)
 
     newest.permit(f"archive={member}")
     newest.start_and_wait()

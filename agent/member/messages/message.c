@@ -365,6 +365,10 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
                           "The forget= permit is not used while the cluster's data may still be on the volumes of ",
                           true))
         bounded_text_add_c(text, "; for each volume that is permanently lost, add the permit replace=ID");
+    else if (idle->kind == PERMIT_START && decision->reason == REASON_CLUSTER_IS_OLDER)
+        bounded_text_add_c(text,
+                           "The start= permit is not used while a quorum responds, or if it names another ID. Remove "
+                           "it if the old copies keep running, because it would apply at their next outage");
     else
         bounded_text_printf(
             text, "The permit %s=%.64s has no effect here: %s", permit_kind_name(idle->kind), idle->name,

@@ -157,7 +157,7 @@ const struct permit *idle_permit(const struct join_facts *facts, const struct jo
 
     /* Any other decision is an intermediate step, or waits for something that may need the permit. */
     if (decision->action != JOIN_START && decision->action != JOIN_START_JOINING && decision->action != JOIN_REFUSE &&
-        decision->reason != REASON_RECORD_HAS_CLUSTER)
+        decision->reason != REASON_RECORD_HAS_CLUSTER && decision->reason != REASON_CLUSTER_IS_OLDER)
         return NULL;
     idle = first_idle(facts, decision, &facts->file_permits);
     if (idle == NULL && facts->record != NULL && facts->record->state != RECORD_UNREADABLE)
