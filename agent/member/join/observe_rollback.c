@@ -7,7 +7,7 @@ static bool read_indexes_again(struct usher *usher)
 {
     struct cluster_view *view = &usher->view;
     struct endpoint_view *asked[MEMBERS_MAX];
-    struct member_query queries[MEMBERS_MAX];
+    struct member_query queries[MEMBERS_MAX] = {0};
     size_t count = 0;
     bool is_read = false;
 
