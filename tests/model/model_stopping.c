@@ -124,6 +124,7 @@ static void check_url(void)
                                     .peer_urls = &moved,
                                     .reach = {REACH_ACCEPTS},
                                     .former_reach = {REACH_ACCEPTS},
+                                    .witness_count = s.others,
                                     .health = s.leave.cluster.health};
 
     if (s.others > 1 && url_decide(&facts).action == URL_UPDATE)

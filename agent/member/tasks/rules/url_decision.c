@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "reached.h"
+#include "usher/cluster/member_health.h"
 
 static const struct member *our_voter(const struct url_facts *facts)
 {
@@ -59,6 +60,17 @@ static bool former_url_accepts(const struct url_facts *facts, const struct membe
     return false;
 }
 
+/* If the peers cannot reach our new URL, they must keep the quorum without us. With two voters or fewer that is never
+ * possible, so waiting would not help. */
+static bool others_keep_quorum(const struct url_facts *facts)
+{
+    const struct member_list *list = &facts->view->list;
+    const struct quorum_health health = member_health_without_stopping(facts->view, &facts->health);
+    size_t voters = member_list_voter_count(list);
+
+    return voters <= 2 || quorum_healthy_voters(list, &health, facts->ours) >= quorum_size(voters);
+}
+
 static bool has_host_name(const struct url_list *urls)
 {
     for (size_t i = 0; i < urls->count; i++) {
@@ -94,7 +106,9 @@ static bool is_proven(const struct url_facts *facts, const struct member *ours)
         return has_lost_address || !may_be_local(facts->peer_urls);
     if (has_lost_address && facts->is_disconnected)
         return true;
-    return facts->witness_count >= (accepts && !facts->is_disconnected ? others : reached_needed(others));
+    if (!accepts || facts->is_disconnected)
+        return facts->witness_count >= reached_needed(others);
+    return facts->witness_count >= others && others_keep_quorum(facts);
 }
 
 bool url_respell(const char *url, char out_url[URL_BYTES])
