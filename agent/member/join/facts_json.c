@@ -189,6 +189,7 @@ static const struct field root_fields[] = {
     {"elder-volume", FIELD_NUMBER, AT(join_facts, bootstrap.older_ordinal),
      ONLY_IF(join_facts, bootstrap.has_older_volume)},
     {"rival", FIELD_TEXT, AT(join_facts, bootstrap.rival)},
+    {"listed-peer", FIELD_TEXT, AT(join_facts, bootstrap.listed_peer)},
     {"learner-gauge", FIELD_ENUM, AT(join_facts, learner_connectivity), .names = connectivity_names},
     {.key = "ushers-silent"},
     {"silent-usher", FIELD_TEXT, AT(join_facts, bootstrap.unresponsive)},
