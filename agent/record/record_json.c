@@ -208,6 +208,7 @@ static void read_users(const json_t *root, struct record_users *out)
 {
     json_t *users = part_of(root, "users");
 
+    out->generation = json_integer_value(json_object_get(users, "generation"));
     if (!json_read_id(users, "cluster-id", &out->cluster.value) ||
         !json_read_bool(users, "sole-manager", &out->is_sole_manager) ||
         !json_read_bool(users, "joined", &out->has_joined) ||
@@ -359,13 +360,16 @@ static bool put_users(json_t *root, const struct record_users *users)
     json_t *entry;
     bool is_put;
 
-    if (!cluster_id_is_known(users->cluster) && !users->has_joined && users->claims[0] == '\0') {
+    if (!cluster_id_is_known(users->cluster) && !users->has_joined && users->generation == 0 &&
+        users->claims[0] == '\0') {
         json_object_del(root, "users");
         return true;
     }
     entry = json_pack("{s:b, s:b, s:[], s:[]}", "sole-manager", (int)users->is_sole_manager, "joined",
                       (int)users->has_joined, "managed", "former");
     is_put = !cluster_id_is_known(users->cluster) || put(entry, "cluster-id", json_hex_id(users->cluster.value));
+    if (users->generation > 0)
+        is_put &= put(entry, "generation", json_integer(users->generation));
     for (size_t at = 0; (claim = record_users_next(users, &at, name)) != CLAIM_UNKNOWN;)
         is_put &= json_array_append_new(json_object_get(entry, claim == CLAIM_HELD ? "managed" : "former"),
                                         json_string(name)) == 0;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "kube_data.h"
 #include "usher/util/json_fields.h"
@@ -130,9 +131,20 @@ static bool ensure_user(struct run *run, const char *name, const char *known_pas
     return is_done;
 }
 
-static bool write_users_file(struct run *run, struct kube_data *secret, struct usher_error *err)
+/* It follows the clock, so that it also rises after the Secret was deleted. */
+static json_int_t next_generation(const struct run *run, const json_t *previous)
 {
-    json_t *file = json_pack("{s:s, s:O}", "owner", json_get_text(run->publish, "owner"), "users", run->users);
+    json_int_t last = json_integer_value(json_object_get(previous, "generation")), now = time(NULL);
+
+    if (last == INT64_MAX || (last > 0 && json_equal(json_object_get(previous, "users"), run->users)))
+        return last;
+    return now > last ? now : last + 1;
+}
+
+static bool write_users_file(struct run *run, struct kube_data *secret, json_int_t generation, struct usher_error *err)
+{
+    json_t *file = json_pack("{s:s, s:I, s:O}", "owner", json_get_text(run->publish, "owner"), "generation", generation,
+                             "users", run->users);
     char *text = file != NULL ? json_dumps(file, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
     bool is_done;
 
@@ -159,7 +171,7 @@ static bool ensure_users(struct run *run, const char *secret_name, struct usher_
         const json_t *known = json_object_get(json_object_get(previous, "users"), name);
         is_done = ensure_user(run, name, json_get_text(known, "password"), err);
     }
-    is_done = is_done && write_users_file(run, &secret, err);
+    is_done = is_done && write_users_file(run, &secret, next_generation(run, previous), err);
     json_decref(previous);
     kube_data_done(&secret);
     return is_done;

@@ -60,7 +60,8 @@ static bool observe(struct pass *pass)
 {
     if (!begin_step(pass))
         return false;
-    if (ownership_observe(&pass->ownership, &pass->err))
+    if (ownership_observe(&pass->ownership, &pass->err) &&
+        ownership_accept_file(&pass->ownership, &pass->file, &pass->err))
         return true;
     note_failure(pass, "");
     return false;

@@ -1,5 +1,6 @@
 #include "ownership.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "users/rules/auth_decision.h"
@@ -15,6 +16,7 @@ struct edit {
     const struct users_file *applied;
     struct cluster_id cluster;
     enum tri is_sole_manager;
+    int64_t generation;
 };
 
 static bool read_record(struct usher *usher, struct usher_error *err)
@@ -46,6 +48,8 @@ static bool apply_edit(const struct ownership_state *state, const struct edit *e
 {
     if (edit->is_sole_manager != TRI_UNKNOWN)
         users->is_sole_manager = edit->is_sole_manager == TRI_YES;
+    if (edit->generation > users->generation)
+        users->generation = edit->generation;
     if (edit->applied != NULL)
         release_unlisted(state, edit->applied, users);
     if (cluster_id_is_known(edit->cluster))
@@ -57,7 +61,7 @@ static bool apply_edit(const struct ownership_state *state, const struct edit *e
 static bool is_same(const struct record_users *one, const struct record_users *other)
 {
     return one->cluster.value == other->cluster.value && one->is_sole_manager == other->is_sole_manager &&
-           strcmp(one->claims, other->claims) == 0;
+           one->generation == other->generation && strcmp(one->claims, other->claims) == 0;
 }
 
 /* Whether the record, as last read, makes a write unnecessary. */
@@ -124,6 +128,19 @@ bool ownership_observe(struct ownership_state *state, struct usher_error *err)
         .has_joined = state->recorded.has_joined,
     };
     return state->site.has_only_our_voters || write_edit(state, &(struct edit){.is_sole_manager = TRI_NO}, err);
+}
+
+bool ownership_accept_file(struct ownership_state *state, const struct users_file *file, struct usher_error *err)
+{
+    if (file->generation <= 0)
+        return true;
+    if (file->generation < state->recorded.generation)
+        return usher_error_set(
+            err,
+            "this pod's users file has generation %" PRId64 ", but %" PRId64
+            " was already applied. Wait for the newer file. If this one is intended, raise its `generation` above that",
+            file->generation, state->recorded.generation);
+    return write_edit(state, &(struct edit){.generation = file->generation}, err);
 }
 
 bool ownership_claim(struct ownership_state *state, const char *name, struct usher_error *err)

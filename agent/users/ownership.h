@@ -20,6 +20,11 @@ struct unclaimed_users {
 /* Reads the member list and the set record. If another site has voters, records that. */
 USHER_MUST_CHECK bool ownership_observe(struct ownership_state *state, struct usher_error *err);
 
+/* Records the file's generation, after ownership_observe(). Fails if an agent has applied a later one: each pod
+ * receives a new file at another time, and the old one would delete new users and bring back old passwords. */
+USHER_MUST_CHECK bool ownership_accept_file(struct ownership_state *state, const struct users_file *file,
+                                            struct usher_error *err);
+
 /* Records that this site manages the user. It precedes every write to that user, which may be interrupted. */
 USHER_MUST_CHECK bool ownership_claim(struct ownership_state *state, const char *name, struct usher_error *err);
 

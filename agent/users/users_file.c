@@ -70,6 +70,8 @@ static bool check_file(json_t *root, const char **ignored, struct usher_error *e
         const char *key = json_object_iter_key(at);
         if (strcmp(key, "users") == 0 || strcmp(key, "owner") == 0)
             continue;
+        if (strcmp(key, "generation") == 0 && json_is_integer(json_object_iter_value(at)))
+            continue;
         if (owner == NULL || may_grant_access(key, json_object_iter_value(at))) /* it may be a misspelt `owner` */
             return usher_error_set(err, "the field `%.60s` is unknown (expected `users` or `owner`)", key);
         *ignored = key;
@@ -119,6 +121,7 @@ bool users_file_read(const char *path, struct users_file *out, struct usher_erro
     *out = (struct users_file){.root = root,
                                .label = owner != NULL ? owner : DEFAULT_LABEL,
                                .users = json_object_get(root, "users"),
+                               .generation = json_integer_value(json_object_get(root, "generation")),
                                .ignored_field = ignored};
     return true;
 }

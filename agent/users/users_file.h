@@ -2,6 +2,7 @@
 #pragma once
 
 #include <jansson.h>
+#include <stdint.h>
 
 #include "usher/util/error.h"
 
@@ -9,6 +10,7 @@ struct users_file {
     json_t *root;              /* owned; the other fields point into it */
     const char *label;         /* the file's `owner`, for the names of new roles */
     json_t *users;             /* name -> {"password", "read", "readWrite"} */
+    int64_t generation;        /* rises with each change of the file; 0 = it has none */
     const char *ignored_field; /* the last unknown one; NULL = none */
 };
 

@@ -41,6 +41,16 @@ def test_a_password_changes_only_on_request(job):
         assert "printable ASCII" in said and unusable.strip() not in said and passwords(job)[1] == "my own"
 
 
+def test_the_generation_rises_only_with_a_change(job):
+    def generation_after_a_run():
+        job.run()
+        return json.loads(job.secrets()["etcd-users"]["users.json"])["generation"]
+    first = generation_after_a_run()
+    assert generation_after_a_run() == first
+    job.patch("etcd-user-shop", {"ETCDCTL_PASSWORD": "my own"})
+    assert generation_after_a_run() > first
+
+
 def test_the_ca_is_published_without_a_key(api, namespace, tmp_path):  # noqa: F811
     job = Job(api, namespace, tmp_path, "--set", "auth.users[0].name=shop,tls.client.existingSecret=mine")
 

@@ -14,6 +14,7 @@ enum user_claim {
 
 struct record_users {
     struct cluster_id cluster;       /* of the last complete pass; 0 = there was none */
+    int64_t generation;              /* the highest of any users file that was applied; 0 = none had one */
     bool is_sole_manager;            /* no other site has voters, or has left application users behind */
     bool has_joined;                 /* the set began as a further site, so each user that it created has a claim */
     char claims[RECORD_USERS_BYTES]; /* for the functions below; oldest first */
