@@ -60,7 +60,7 @@ def test_with_tls_and_users_and_without_the_member_state_files(bed, deploy, secr
     west.return_nodes(*pods)
 
     assert west.kubectl.usher(*advised_command(pods[0]), "--yes").outcome == COMPLETE
-    client.HEADERS_OF.clear()
+    client.HEADERS.clear()
     login(pods[0])
     assert_replaced(original, pods, has=["kept", "authenticated"])
 
@@ -95,7 +95,8 @@ def test_the_last_member_waits_for_the_vote_of_a_removed_one(bed, deploy):
     west.return_nodes(survivor)
 
     done = west.kubectl.usher(*advised_command(survivor), "--yes")
-    assert done.outcome == COMPLETE and "volumes of a quorum are intact, but" in done.output
+    assert done.outcome == COMPLETE
+    assert "volumes of a quorum are intact, but" in done.output or bed.version == "3.4"  # its database may still list the removed member
     assert_replaced(original, [survivor], has=["kept"])
 
 

@@ -100,7 +100,7 @@ static void each_row_is_decided(void **state)
     }
 }
 
-/* `second` is the response of the second member's etcd. */
+/* `second` is the response of the second member's etcd to the first poll. The next poll times out. */
 static enum reason decide_after_election(const char *letters, struct endpoint_view second)
 {
     static struct volume_report volumes[8];
@@ -110,7 +110,11 @@ static enum reason decide_after_election(const char *letters, struct endpoint_vi
     make(&(struct row){.volumes = letters, .applied = "354"}, volumes, &record);
     snprintf(volumes[1].url, URL_BYTES, "http://b:2379");
     view.endpoints[0] = second;
+    facts.may_serve.count = 0;
     facts.live = LIVE_NO_QUORUM;
+    rescue_gather(volumes, 3, &record, &facts);
+    rescue_gather_etcds(volumes, 3, &view, &facts);
+    view.endpoints[0] = (struct endpoint_view){0};
     rescue_gather(volumes, 3, &record, &facts);
     rescue_gather_etcds(volumes, 3, &view, &facts);
     facts.is_election_over = true;

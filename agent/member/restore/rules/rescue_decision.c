@@ -133,7 +133,8 @@ void rescue_gather(const struct volume_report *volumes, size_t count, const stru
     struct cluster_id wanted = wanted_cluster(record);
     const struct volume_report *newest = find_newest(volumes, count, wanted);
 
-    *out = (struct rescue_facts){.live = out->live, .awaits_restore = set_record_awaits_restore(record)};
+    *out = (struct rescue_facts){
+        .live = out->live, .may_serve = out->may_serve, .awaits_restore = set_record_awaits_restore(record)};
     for (size_t i = 0; i < count; i++) {
         out->has_quorum |= is_of(&volumes[i], wanted) && volumes[i].has_quorum;
         out->has_two_clusters |=
@@ -166,17 +167,23 @@ static bool may_serve(const struct volume_report *volume, const struct cluster_v
 void rescue_gather_etcds(const struct volume_report *volumes, size_t count, const struct cluster_view *view,
                          struct rescue_facts *out)
 {
-    for (size_t i = 0; i < count; i++) {
-        const struct member *member = member_list_find(&out->list, volumes[i].member);
-        if (member != NULL && may_serve(&volumes[i], view))
-            out->may_serve[member - out->list.members] = true;
+    struct serving_members *seen = &out->may_serve;
+
+    for (size_t i = 0; i < count && seen->count < MEMBERS_MAX; i++) {
+        const struct volume_report *volume = &volumes[i];
+        /* At the start of an outage, etcd still reports its last leader. The recent quorum forbids a rescue then. */
+        if (volume->has_quorum || member_list_find(&out->list, volume->member) == NULL)
+            continue;
+        if (may_serve(volume, view) && !member_id_is_among(volume->member, seen->ids, seen->count))
+            seen->ids[seen->count++] = volume->member;
     }
 }
 
 static struct member_id find_serving(const struct rescue_facts *facts)
 {
     for (size_t i = 0; i < facts->list.count; i++)
-        if (facts->may_serve[i] && !facts->is_gone[i])
+        if (member_id_is_among(facts->list.members[i].id, facts->may_serve.ids, facts->may_serve.count) &&
+            !facts->is_gone[i])
             return facts->list.members[i].id;
     return (struct member_id){0};
 }

@@ -20,6 +20,13 @@ enum volume_status {
     VOLUME_LOST, /* it is empty, or the set record says that its slot came up with an empty one */
 };
 
+/* The members whose etcd has reported a leader, or rejected our requests, in any poll. A later timeout disproves
+ * neither. */
+struct serving_members {
+    size_t count;
+    struct member_id ids[MEMBERS_MAX];
+};
+
 struct rescue_facts {
     enum live_cluster live;
     bool has_quorum;       /* according to any agent, even if we cannot reach its etcd */
@@ -31,9 +38,9 @@ struct rescue_facts {
     size_t listed_count;                      /* how many entries come from the newest volume */
     enum volume_status statuses[MEMBERS_MAX]; /* by index in `list`, like the following arrays */
     bool is_gone[MEMBERS_MAX];                /* an operator declared that its etcd will never serve again (--gone) */
-    bool may_serve[MEMBERS_MAX];              /* its etcd reports a leader, or rejects our requests */
     uint64_t applied[MEMBERS_MAX], revisions[MEMBERS_MAX];
     int64_t quorum_at_s[MEMBERS_MAX];
+    struct serving_members may_serve; /* starts zeroed */
 };
 
 /* True if a restore of that agent's set has replaced the cluster `old`. */
@@ -52,7 +59,7 @@ bool volume_report_serves(const struct volume_report *volume);
 void rescue_gather(const struct volume_report *volumes, size_t count, const struct set_record *record,
                    struct rescue_facts *out);
 
-/* Fills `may_serve`, after rescue_gather() with the same volumes. An agent that cannot query its etcd reports its
+/* Adds to `may_serve`, after rescue_gather() with the same volumes. An agent that cannot query its etcd reports its
  * volume as in an outage, so the reports alone do not prove one. */
 void rescue_gather_etcds(const struct volume_report *volumes, size_t count, const struct cluster_view *view,
                          struct rescue_facts *out);
