@@ -7,6 +7,7 @@ import pytest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 import charts  # noqa: E402
+from bed.selection import pytest_configure  # noqa: E402, F401 (registers the markers of imported cluster tests)
 
 
 said_in_summary = set()

@@ -1,115 +1,201 @@
-"""Each alert fires in its situation and stays silent in a healthy cluster, by Prometheus's own rule tests."""
+"""Each alert fires, and no other one, on the metrics of real agents in its situation."""
+import base64
+import re
+from pathlib import Path
+
 import charts
+import pytest
+from alert_rules import alert_names, expect_alerts, fired, scrape
+from bed import Bed, call
+from bed.client import encode
+from bed.kube_api import KubeApi
+from bed.process import wait_until
+from s3_server import S3Server
+from test_certificate_chains import Certificate, mount, use_tls
+from test_disks import STALLED_MS, metric, slow_disk, writes_to
 
-VALUES = ("metrics.enabled=true,metrics.prometheusRule.enabled=true,"
-          "snapshots.to=s3://backups/etcd,snapshots.s3.secretName=s3,snapshots.changes=10s")
-MINUTES = 70
-PODS = (0, 1, 2)
-QUORUM_READ = 'etcd_usher_ready_check{check="quorum-read"}'
-AGENT_IS_UP = 'up{endpoint="usher"}'
-HEALTHY = {
-    AGENT_IS_UP: 1, 'up{endpoint="metrics"}': 1, "etcd_usher_live": 1, "etcd_usher_ready": 1, QUORUM_READ: 1,
-    'etcd_usher_plan_state{state="refused"}': 0, 'etcd_usher_plan_state{state="start"}': 1, 'etcd_usher_waiting{reason="none"}': 0,
-    "etcd_usher_learner_stalled": 0, "etcd_usher_removed": 0, "etcd_usher_voters": 3, "etcd_usher_healthy_voters": 3, "etcd_usher_learners": 0,
-    "etcd_usher_fault_tolerance_voters": 1, "etcd_usher_side_has_quorum": 0, 'etcd_usher_node_has_quorum{node_name="none"}': 0,
-    "etcd_usher_snapshot_timestamp_seconds": 0, "etcd_usher_snapshot_schedule_seconds": 21600,
-    "etcd_usher_changes_lag_seconds": 4, "etcd_usher_changes_interval_seconds": 10, 'etcd_usher_alarms{type="NOSPACE"}': 0,
-    "etcd_usher_split_brain": 0, "etcd_usher_auth_disabled": 0, "etcd_usher_disk_slow": 0, "etcd_usher_disk_stalled": 0,
-    "etcd_usher_certificate_due": 0, "etcd_usher_peer_certificate_untrusted": 0,
-    "etcd_server_has_leader": 1, "etcd_mvcc_db_total_size_in_bytes": 89, "etcd_server_quota_backend_bytes": 100,
-}
+ONE_OF_THREE_IS_DOWN = ("EtcdVoterDown", "EtcdNoFaultTolerance")
+NO_POD_IS_READY = ("EtcdUnavailable", "EtcdUsherNotReady")
 
 
-def everywhere(changes, pods=PODS):
-    """Pod number -> series -> value."""
-    return {pod: HEALTHY | changes for pod in pods}
+@pytest.fixture
+def cluster():
+    bed = Bed()
+    yield bed
+    print(bed.tails())
+    bed.close()
 
 
-def in_one_pod(changes):
-    return everywhere({}) | everywhere(changes, [0])
+def grow(pods):
+    for pod in pods:
+        pod.etcd_flags.append("--election-timeout=2000")
+    return pods[0].bed.grow(pods)
 
 
-ONE_IS_DOWN = {"etcd_usher_healthy_voters": 2, "etcd_usher_fault_tolerance_voters": 0}
-NO_QUORUM = {"etcd_usher_ready": 0, QUORUM_READ: 0}
-SITUATIONS = {  # name -> the metrics, and exactly the alerts that fire after an hour
-    "healthy": (everywhere({}), []),
-    "a single member": (everywhere({"etcd_usher_voters": 1, "etcd_usher_healthy_voters": 1, "etcd_usher_fault_tolerance_voters": 0}, [0]), []),
-    "unknown values": (everywhere(dict.fromkeys(("etcd_usher_fault_tolerance_voters", "etcd_usher_disk_slow", "etcd_usher_disk_stalled",
-                                                 "etcd_usher_certificate_due", "etcd_usher_snapshot_timestamp_seconds"), "NaN")), []),
-    "a migration with a learner": (everywhere({"etcd_usher_side_has_quorum": 1, "etcd_usher_learners": 1}), []),
-    "all pods are gone, or the monitor is missing": ({}, ["EtcdUsherMetricsAbsent"]),
-    "no agent responds": ({pod: {AGENT_IS_UP: 0} for pod in PODS}, ["EtcdUsherMetricsAbsent", "EtcdUsherDown"]),
-    "one agent does not respond": (everywhere({}) | {0: {AGENT_IS_UP: 0}}, ["EtcdUsherDown"]),
-    "one pod of three is gone": (everywhere(ONE_IS_DOWN, [0, 1]), ["EtcdVoterDown", "EtcdNoFaultTolerance"]),
-    "one pod of five is gone": (everywhere({"etcd_usher_voters": 5, "etcd_usher_healthy_voters": 4}), ["EtcdVoterDown"]),
-    "two pods are gone": (everywhere(NO_QUORUM, [0]), ["EtcdUnavailable", "EtcdUsherNotReady"]),
-    "a pod is ready without a quorum, under OrderedReady": (everywhere({QUORUM_READ: 0}, [0]), ["EtcdUnavailable"]),
-    "one pod is not ready": (in_one_pod(NO_QUORUM), ["EtcdUsherNotReady"]),
-    "one pod has an outdated member list": (in_one_pod(NO_QUORUM | {"etcd_usher_voters": 5}), ["EtcdUsherNotReady"]),
-    "a refusal": (in_one_pod({'etcd_usher_plan_state{state="refused"}': 1}), ["EtcdUsherRefused"]),
-    "a wait": (in_one_pod({'etcd_usher_waiting{reason="voter-away"}': 1}), ["EtcdUsherWaiting"]),
-    "a stalled learner": (in_one_pod({"etcd_usher_learner_stalled": 1}), ["EtcdUsherLearnerStalled"]),
-    "a removed member": (in_one_pod({"etcd_usher_removed": 1}), ["EtcdUsherRemoved"]),
-    "a site has the quorum": (everywhere({"etcd_usher_side_has_quorum": 1}), ["EtcdSideHasQuorum"]),
-    "a node has the quorum": (in_one_pod({'etcd_usher_node_has_quorum{node_name="n1"}': 1}), ["EtcdNodeHasQuorum"]),
-    "an old snapshot": (everywhere({"etcd_usher_snapshot_schedule_seconds": 600}), ["EtcdSnapshotOld"]),
-    "a late continuous backup": (in_one_pod({"etcd_usher_changes_lag_seconds": 91}), ["EtcdContinuousBackupBehind"]),
-    "an alarm": (everywhere({'etcd_usher_alarms{type="NOSPACE"}': 1}), ["EtcdAlarmActive"]),
-    "a split brain": (in_one_pod({"etcd_usher_split_brain": 1}), ["EtcdSplitBrain"]),
-    "no authentication": (everywhere({"etcd_usher_auth_disabled": 1}), ["EtcdAuthDisabled"]),
-    "a slow disk": (in_one_pod({"etcd_usher_disk_slow": 1}), ["EtcdDiskSlow"]),
-    "a stalled disk": (in_one_pod({"etcd_usher_disk_stalled": 1}), ["EtcdDiskStalled"]),
-    "an expiring certificate": (in_one_pod({"etcd_usher_certificate_due": 1}), ["EtcdCertificateExpiring"]),
-    "an untrusted certificate": (in_one_pod({"etcd_usher_peer_certificate_untrusted": 1}), ["EtcdPeerCertificateUntrusted"]),
-    "no leader": (in_one_pod({"etcd_server_has_leader": 0}), ["EtcdNoLeader"]),
-    "a nearly full database": (in_one_pod({"etcd_mvcc_db_total_size_in_bytes": 91}), ["EtcdDatabaseNearQuota"]),
-}
+def put(pod, key, size=1):
+    call(pod.client, "/v3/kv/put", {"key": encode(key), "value": base64.b64encode(bytes(size)).decode()})
 
 
-def rules():
-    return charts.only(charts.objects("--set", VALUES), "PrometheusRule")["spec"]
+def test_every_alert_has_a_situation():
+    assert alert_names() == set(re.findall(r'"(Etcd\w+)"', Path(__file__).read_text()))
 
 
-def series_of(pods, release="etcd", timeline=lambda series, value: [value] * MINUTES):
-    for pod, metrics in pods.items():
-        for series, value in metrics.items():
-            name, _, labels = series.rstrip("}").partition("{")
-            yield {"series": f'{name}{{namespace="default",pod="{release}-{pod}",{labels}}}', "values": " ".join(map(str, timeline(series, value)))}
+def test_the_alert_of_the_continuous_backup_exists_only_with_it():
+    assert alert_names() - alert_names(changes="off") == {"EtcdContinuousBackupBehind"}
 
 
-def rule_test(name, series, expected, minutes):
-    """A healthy release beside ours must hide nothing."""
-    samples = [{"labels": f'{{alertname="{alert}"}}', "value": 1} for alert in expected]
-    return {"name": name, "interval": "1m", "input_series": [*series, *series_of(everywhere({}), "etcd-b")],
-            "promql_expr_test": [{"expr": 'group by (alertname) (ALERTS{alertstate="firing"})', "eval_time": f"{minute}m", "exp_samples": samples}
-                                 for minute in minutes]}
+def test_pods_disappear_and_cannot_be_created(cluster):
+    first, second, third = pods = cluster.set(3, leave="proven")
+    with KubeApi.of(pods) as api:
+        healthy = expect_alerts(grow(pods))
+        other_release = scrape(pods, release="etcd-b")
+        third.sidecar.kill()
+        expect_alerts(pods, "EtcdUsherDown")
+        third.kill()
+        api.remove(third)
+        expect_alerts([first, second], *ONE_OF_THREE_IS_DOWN)
+
+        api.policy = "OrderedReady"
+        second.kill()
+        api.remove(second)
+        ready_outage = expect_alerts([first], "EtcdUnavailable", "EtcdNoLeader", "EtcdNoFaultTolerance")
+        api.policy = "Parallel"
+        outage = expect_alerts([first], *NO_POD_IS_READY, "EtcdNoLeader", "EtcdNoFaultTolerance")
+        first.kill()
+        unresponsive = expect_alerts([first], "EtcdUsherMetricsAbsent", "EtcdUsherDown")
+
+    for samples, alert in ((outage, "EtcdUnavailable"), (ready_outage, "EtcdUnavailable"), ({}, "EtcdUsherMetricsAbsent")):
+        assert alert in fired([healthy] + [samples | other_release] * 3), "an outage shows within three minutes, also beside a healthy release"
+    assert not fired([healthy, unresponsive, outage] + [healthy] * 20), "a restart of all pods raises nothing"
 
 
-def run_promtool(folder, tests):
-    (folder / "rules.yaml").write_text(charts.yaml.safe_dump(rules()))
-    (folder / "test.yaml").write_text(charts.yaml.safe_dump({"rule_files": ["rules.yaml"], "tests": tests}))
-    assert "SUCCESS" in charts.output_of("promtool", "test", "rules", str(folder / "test.yaml"))
+def test_one_voter_of_five_is_down_and_is_then_removed(cluster):
+    *others, last = pods = grow(cluster.set(5))
+    member = last.member_id
+    last.etcd.kill()
+    expect_alerts(pods, "EtcdVoterDown", "EtcdUsherNotReady")
+    cluster.remove_member(others[0], member)
+    expect_alerts(pods, "EtcdUsherRemoved", "EtcdUsherNotReady")
 
 
-def test_each_situation_fires_exactly_its_alerts(tmp_path):
-    alerts = {rule["alert"] for group in rules()["groups"] for rule in group["rules"]}
-    assert alerts == {alert for _, expected in SITUATIONS.values() for alert in expected}
-    run_promtool(tmp_path, [rule_test(name, series_of(pods), expected, [MINUTES - 5]) for name, (pods, expected) in SITUATIONS.items()])
+def test_an_agent_waits_for_a_cluster(cluster):
+    pod, _ = cluster.set(2, bootstrap="never")
+    pod.new_life()
+    pod.start_sidecar("--with-init")
+    expect_alerts([pod], "EtcdUsherWaiting", *NO_POD_IS_READY)
 
 
-def test_an_outage_is_reported_within_three_minutes(tmp_path):
-    def gone(series, value):
-        return [value] * 10 + ["stale"]
-
-    def without_quorum(series, value):
-        return [value] * 10 + [NO_QUORUM.get(series, value)] * 10
-
-    run_promtool(tmp_path, [rule_test("gone", series_of(everywhere({}), timeline=gone), ["EtcdUsherMetricsAbsent"], [13]),
-                            rule_test("no quorum", series_of(everywhere({}), timeline=without_quorum), ["EtcdUnavailable"], [13])])
+def test_an_agent_refuses_the_data_of_another_cluster(cluster):
+    [pod] = grow(cluster.set(1))
+    pod.kill()
+    pod.new_life()
+    pod.start_sidecar("--with-init", "--expect-cluster-id=abc")
+    expect_alerts([pod], "EtcdUsherRefused", *NO_POD_IS_READY)
 
 
-def test_a_restart_of_all_pods_raises_nothing(tmp_path):
-    def restarting(series, value):
-        return [value] * 10 + [(NO_QUORUM | ONE_IS_DOWN | {AGENT_IS_UP: 0, "etcd_server_has_leader": 0}).get(series, value)] + [value] * 20
+def test_a_migration_stops_halfway(cluster):
+    source = grow(cluster.set(2))
+    voter, learner = [cluster.pod(f"target-{ordinal}", "east", join=source, bootstrap="never") for ordinal in range(2)]
+    grow([voter])
+    unbalanced = expect_alerts(source, "EtcdSideHasQuorum")
+    assert not fired([unbalanced] * 59)
 
-    run_promtool(tmp_path, [rule_test("a restart", series_of(everywhere({}), timeline=restarting), [], range(30))])
+    learner.new_life()
+    assert learner.init().returncode == 0
+    learner.start_sidecar()  # its etcd never starts
+    joining = expect_alerts(source)
+    assert not fired([unbalanced] * 40 + [joining] + [unbalanced] * 40), "a migration that makes progress raises nothing"
+    expect_alerts([voter, learner], "EtcdUsherLearnerStalled", "EtcdUsherNotReady")
+
+
+def test_two_voters_share_a_node(cluster):
+    pods = cluster.set(3)
+    with KubeApi.of(pods) as api:
+        api.nodes = {"etcd-0": "shared", "etcd-1": "shared"}
+        expect_alerts(grow(pods), "EtcdNodeHasQuorum")
+
+
+def test_the_backup_store_fails(cluster):
+    store = S3Server(cluster.address(200))
+    [pod] = cluster.set(1)
+    pod.env_extra |= {"USHER_SNAPSHOT_TO": "s3://backups/etcd", "USHER_SNAPSHOT_EVERY": "15s", "USHER_SNAPSHOT_CHANGES": "1s", **store.env()}
+    try:
+        healthy = expect_alerts(grow([pod]))
+    finally:
+        store.close()
+    with writes_to([pod]):
+        wait_until(lambda: metric(pod, "changes_lag_seconds") > 0, "a write is not uploaded")
+    wait_until(lambda: metric(pod, "changes_lag_seconds") > 30, "two snapshots are missed", 120, 1)
+    expect_alerts([pod], "EtcdSnapshotOld")
+    wait_until(lambda: metric(pod, "changes_lag_seconds") > 60, "the lag exceeds a minute", 120, 1)
+    behind = expect_alerts([pod], "EtcdSnapshotOld", "EtcdContinuousBackupBehind")
+    assert not fired([healthy] + [behind] * 4 + [healthy] * 5), "a short failure raises nothing"
+
+
+def test_the_database_fills_up(cluster):
+    quota = 4 * 2**20
+    [pod] = cluster.set(1)
+    pod.etcd_flags = [f"--quota-backend-bytes={quota}", "--backend-batch-limit=1"]
+    grow([pod])
+    keys = map("key-{:04}".format, range(10_000))
+    for fraction, alerts in ((0.8, []), (0.9, ["EtcdDatabaseNearQuota"])):
+        while int(pod.status()["dbSize"]) <= fraction * quota:
+            put(pod, next(keys), 20_000)
+        expect_alerts([pod], *alerts)
+    with pytest.raises(RuntimeError, match="database space exceeded"):
+        put(pod, "too-large", 1_000_000)
+    expect_alerts([pod], "EtcdDatabaseNearQuota", "EtcdAlarmActive")
+
+
+def test_a_second_cluster_serves_at_an_endpoint(cluster):
+    [ours], [theirs] = grow(cluster.set(1)), grow(cluster.set(1, "east"))
+    ours.sidecar.kill()
+    ours.join = [theirs]
+    ours.start_sidecar()
+    expect_alerts([ours], "EtcdSplitBrain")
+
+
+def test_authentication_was_never_enabled(cluster):
+    password = cluster.folder / "password"
+    password.write_text("secret")
+    expect_alerts(grow(cluster.set(1, user="root", password_file=password)), "EtcdAuthDisabled")
+
+
+def test_a_disk_is_slow(cluster):
+    [pod] = grow(cluster.set(1))
+    with writes_to([pod]), slow_disk(pod, 150):
+        expect_alerts([pod], "EtcdDiskSlow")
+
+
+def test_a_disk_stalls(cluster):
+    pods = grow(cluster.set(3))
+    with writes_to(pods[:1]), slow_disk(pods[2], STALLED_MS):
+        wait_until(lambda: metric(pods[2], "disk_stalled") == 1, "the agent reports the stall", every=1)
+        expect_alerts(pods, "EtcdDiskStalled", "EtcdUsherNotReady", *ONE_OF_THREE_IS_DOWN)
+
+
+def reissue_for_one_more_day(leaf, signer):
+    """Only `openssl ca` can set a start date in the past."""
+    folder = leaf.path.parent
+    (folder / "index").touch()
+    (folder / "ca.cnf").write_text("[ca]\ndefault_ca=own\n[own]\ndatabase=index\nserial=serial\npolicy=names\ncopy_extensions=copy\n"
+                                   "[names]\norganizationName=supplied\n")
+    charts.output_of("openssl", "x509", "-x509toreq", "-copy_extensions", "copy", "-in", leaf.path.name, "-key", leaf.key.name, "-out", "request", cwd=folder)
+    charts.output_of("openssl", "ca", "-batch", "-notext", "-config", "ca.cnf", "-rand_serial", "-md", "sha256", "-outdir", ".", "-in", "request",
+                     "-cert", signer.path.name, "-keyfile", signer.key.name, "-startdate", "20200101000000Z", "-days", "1", "-out", leaf.path.name, cwd=folder)
+
+
+def test_a_certificate_is_about_to_expire_and_is_renewed_by_another_ca(cluster):
+    [pod] = cluster.set(1)
+    old, new = Certificate(cluster, "old", 3650), Certificate(cluster, "new", 3650)
+    leaf = Certificate(cluster, "first", 90, old, pod)
+    mount(cluster, [old], [leaf])
+    use_tls(cluster, pod)
+    grow([pod])
+    wait_until(lambda: metric(pod, "certificate_due") == 0, "the certificate was checked")
+    expect_alerts([pod])
+    reissue_for_one_more_day(leaf, old)
+    mount(cluster, [old], [leaf])
+    expect_alerts([pod], "EtcdCertificateExpiring")
+    mount(cluster, [old, new], [Certificate(cluster, "second", 90, new, pod)])
+    expect_alerts([pod], "EtcdPeerCertificateUntrusted")

@@ -449,25 +449,6 @@ def test_alerts_speak_of_metrics_that_there_are(rendered, tmp_path):
     assert re.search(r"SUCCESS: \d+ rules found", charts.output_of("promtool", "check", "rules", str(path)))
 
 
-def test_one_side_with_the_quorum_is_told_after_an_hour(rendered, tmp_path):
-    """Not where all is on one side, and not while members join, as in a move."""
-    rule = charts.only(rendered["monitoring"], "PrometheusRule")
-    (tmp_path / "rules.yaml").write_text(charts.yaml.safe_dump(rule["spec"]))
-
-    def case(side_has_quorum, learners, fires_at):
-        of = '{namespace="%s",pod="%s-0"}' % (rule["metadata"]["namespace"], rule["metadata"]["name"])
-        alert = next(alert for alert in rule["spec"]["groups"][0]["rules"] if alert["alert"] == "EtcdSideHasQuorum")
-        told = [{"exp_labels": alert["labels"], "exp_annotations": alert["annotations"]}]
-        return {"interval": "1m", "input_series": [{"series": "etcd_usher_side_has_quorum" + of, "values": side_has_quorum},
-                                                   {"series": "etcd_usher_learners" + of, "values": learners}],
-                "alert_rule_test": [{"eval_time": f"{at}m", "alertname": "EtcdSideHasQuorum", "exp_alerts": told if at in fires_at else []}
-                                    for at in (10, 59, 61, 119)]}
-
-    (tmp_path / "test.yaml").write_text(charts.yaml.safe_dump({"rule_files": ["rules.yaml"], "tests": [
-        case("1x120", "0x120", (61, 119)), case("0x120", "0x120", ()), case("1x120", "0x30 1x10 0x80", (119,))]}))
-    assert "SUCCESS" in charts.output_of("promtool", "test", "rules", str(tmp_path / "test.yaml"))
-
-
 def test_the_dashboard_is_each_releases_own():
     """Its file, but for what tells two releases in one Grafana apart. That its questions have answers: tests/cluster/test_dashboard.py."""
     with open(os.path.join(charts.CHART, "dashboards", "etcd-usher.json"), encoding="utf-8") as source:
