@@ -39,9 +39,11 @@ def longest_extra_outage(client, twin):
 
 
 def check_outages(ours, plain):
-    """The only comparison that a busy machine can fail, so CI may retry it."""
-    outages = {client.pod.name: longest_extra_outage(client, twin) for client, twin in client_pairs(ours, plain)}
-    print(f"longest outage that only the member with the agent had, in seconds: {outages}")
+    """A restart that the agent has held is the same outage at a later time, so the twin's outage is subtracted.
+
+    A busy machine can fail this comparison, so CI may retry it."""
+    outages = {client.pod.name: longest_extra_outage(client, twin) - longest_extra_outage(twin, client) for client, twin in client_pairs(ours, plain)}
+    print(f"longest outage with the agent, less that without it, in seconds: {outages}")
     if max(outages.values()) > TOLERATED_S:
         raise WaitExpired(f"seconds in which only the member without the agent served: {outages}")
 

@@ -141,6 +141,7 @@ def behind_proxy(cluster, pod, records):
     cluster.cleanup.enter_context(proxy)
     cluster.cleanup.callback(proxy.shutdown)
     variables = dict.fromkeys(["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"], "http://%s:%d" % proxy.server_address)
+    variables["NO_PROXY"] = "0.0.0.0"  # etcd's JSON gateway, which the clients use, dials etcd's listen address
     cluster.kubelet.etcd_env[pod] = cluster.kubelet.agent_env[pod] = variables
     cluster.kubelet.restart(pod)
     wait_until(lambda: proxy.requests, "the pod uses the proxy")

@@ -16,18 +16,15 @@ class Kubelet(StatefulSet):
     def __init__(self, pods, api_address, has_agents, env):
         self.has_agents, self.exits = has_agents, []
         self.etcd_env, self.agent_env = {pod: {} for pod in pods}, {pod: {} for pod in pods}
-        self.deleted, self.ready, self.exited_at = set(), {}, {}
+        self.deleted, self.ready, self.exited_at = {}, {}, {}
         super().__init__(pods, api_address, env=env)
         for pod in pods if has_agents else ():
             threading.Thread(target=self._probe_readiness, args=(pod,), daemon=True).start()
 
     def restart(self, *pods, while_down=lambda: None):
         """As `kubectl delete pod`. Returns when the new pods exist, whether or not etcd starts in them."""
-        self.deleted.update(pods)
-        wait_until(lambda: not set(pods) & set(self.running), "the pods have terminated", 150)
-        while_down()
-        self.deleted.difference_update(pods)
-        wait_until(lambda: set(pods) <= set(self.running), "the new pods exist")
+        self.deleted.update(dict.fromkeys(pods, while_down))
+        wait_until(lambda: not self.deleted and set(pods) <= set(self.running), "the new pods exist", 150)
 
     def crash(self, *pods):
         """As a power failure: no hook runs."""
@@ -49,6 +46,12 @@ class Kubelet(StatefulSet):
 
     def _is_wanted(self, pod):
         return super()._is_wanted(pod) and pod not in self.deleted
+
+    def _run_pod(self, pod):
+        super()._run_pod(pod)
+        if pod in self.deleted:
+            self.deleted[pod]()
+            del self.deleted[pod]
 
     def _is_due(self, process):
         if process is None:
