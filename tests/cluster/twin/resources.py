@@ -12,29 +12,27 @@ import threading
 import time
 from pathlib import Path
 
+from bed.bed import built_tool
 from bed.client import encode
 from bed.process import Process, strace_delay, unless_refused, wait_until
 
-from .cluster import replace_file
 from .credentials import handshake_error
 from .kind import OVER_A_MINUTE_S, kind
 
 DAY_S = 86400
 
 
-# -- The clock. libfaketime does not affect Go programs, so only the agents see a step. --
+# -- The clock. Go programs do not read it through libc, so only the agents see a step. --
 def set_clocks(cluster, offset_s):
-    for pod in cluster.agent_pods:
-        replace_file(pod.folder / "clock", f"{offset_s:+}")
+    link = cluster.bed.folder / "clock.new"
+    link.symlink_to(str(offset_s))
+    link.replace(cluster.bed.folder / "clock")
 
 
 def preload_clock(cluster):
-    library = next(Path("/usr").glob("lib*/*/faketime/libfaketimeMT.so.1"), None) or next(Path("/usr").glob("lib*/faketime/libfaketimeMT.so.1"), None)
-    assert library, "libfaketime is missing; run `make deps`"
     set_clocks(cluster, 0)
     for pod in cluster.agent_pods:
-        cluster.kubelet.agent_env[pod] = {"LD_PRELOAD": library, "FAKETIME_TIMESTAMP_FILE": pod.folder / "clock", "FAKETIME_CACHE_DURATION": 1,
-                                          "FAKETIME_DONT_FAKE_MONOTONIC": 1, "FAKETIME_DISABLE_SHM": 1, "NO_FAKE_STAT": 1}
+        cluster.kubelet.agent_env[pod] = {"LD_PRELOAD": built_tool("clock_step.so"), "CLOCK_STEP_LINK": cluster.bed.folder / "clock"}
 
 
 def logged_offset_s(pod):
