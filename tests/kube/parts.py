@@ -5,7 +5,7 @@ The parts should take about equally long, the longest first: build/logs/kube-N.l
 PARTS = (
     ("lives", "guide_plugin", "disaster", "ipv6"),
     ("away", "guide_across", "helm_test_logs", "agent_outage"),
-    ("guides", "nodes", "guide_first_pages"),
+    ("guides", "nodes", "guide_first_pages", "frozen_agent"),
     ("restore", "guide_undo", "guide_lost_namespace", "ghost"),
     ("guide_bitnami", "guide_three_lines", "guide_install", "guide_migration", "move", "paused_migration"),
     ("restart", "scale", "guide_cert_manager", "guide_day_two", "guide_applications"),

@@ -19,9 +19,9 @@ def test_scaled_down_while_the_api_server_restarts(alone):
     release, lab = alone.install(3, terminationGracePeriodSeconds=300, usher__leaveTimeoutSeconds=280), alone.lab
     writer = release.write()
     some_writes(release, writer)
-    for pod in ("etcd-1", "etcd-2"):
+    for pod in release.pods():
         release.signal(pod, "usher", "SIGSTOP")  # the hooks wait for them, so that nobody asks before the API server is away
-    frozen = [release.container(pod, "usher")["containerID"].removeprefix("containerd://") for pod in ("etcd-1", "etcd-2")]
+    frozen = [release.container(pod, "usher")["containerID"].removeprefix("containerd://") for pod in release.pods()]
     release.scale(1, wait=False)
     lab.wait(lambda: len(release.leaving()) == 2, "two pods are to end", 60)
     lab.api_stop()
