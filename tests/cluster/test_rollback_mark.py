@@ -65,7 +65,7 @@ def assert_a_new_pod_waits(pod):
     pod.new_life()
     result = pod.init("--timeout=2s")
     assert result.returncode == 4 and REASON in result.stderr, result.stderr
-    assert all(way_out in result.stderr for way_out in ("archive=", "start=", "--from-volume"))
+    assert all(way_out in result.stderr for way_out in ("archive=", "--from-volume"))
     return result.stderr
 
 
@@ -95,11 +95,11 @@ def test_the_wait_outlasts_writes_restarts_and_an_outage(bed, pods, stopped):
     time.sleep(3)
     assert newest.launch()["state"] == "hold"
     assert_a_new_pod_waits(newest)
+    newest.permit(f"start={member}")
+    assert "start= permit is not used" in assert_a_new_pod_waits(newest)
     kill(old)
     assert_a_new_pod_waits(newest)
     start(old)
-    newest.permit(f"start={member}")
-    assert "start= permit is not used" in assert_a_new_pod_waits(newest)
 
     newest.permit(f"archive={member}")
     newest.start_and_wait()
@@ -108,7 +108,7 @@ def test_the_wait_outlasts_writes_restarts_and_an_outage(bed, pods, stopped):
     assert b"newer" in (archive / "member/snap/db").read_bytes()
 
 
-def test_a_permit_starts_it_once_the_right_volumes_are_back(bed, pods):
+def test_it_rejoins_once_the_right_volumes_are_back(bed, pods):
     *old, newest = pods
     kill(pods)
     back_up(old, "current")
@@ -119,8 +119,9 @@ def test_a_permit_starts_it_once_the_right_volumes_are_back(bed, pods):
     kill(pods)
     put_back(old, "current")
 
-    newest.permit(f"start={member}")
-    start([newest, *old])
+    start(old)
+    newest.permit(f"archive={member}")
+    newest.start_and_wait()
 
     bed.check(pods)
     assert "newer" in read_keys(old[0].client) and not mark_of(newest)

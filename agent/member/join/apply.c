@@ -283,9 +283,6 @@ static bool apply_start(struct usher *usher, const struct join_decision *decisio
 
     if (decision->used_permit.kind == PERMIT_START && !apply_drop_permit(usher, &decision->used_permit, err))
         return usher_error_wrap(err, "the start= permit is not used, because it cannot be removed first");
-    if (decision->used_permit.kind == PERMIT_START && usher->state_file.rollback.lists_member &&
-        !apply_state_clear_rollback(usher, err))
-        return false;
     if (!apply_plan(usher, decision, err))
         return false;
     save_state_at_start(usher);

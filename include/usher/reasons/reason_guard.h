@@ -86,8 +86,8 @@
     X(119, CLUSTER_IS_OLDER, "cluster-is-older", "J4",                                                                 \
       "the running members have older data than this volume, which is left unchanged",                                 \
       "to keep their data, grant the permit archive=ID (a one-time approval): this pod then rejoins. To keep this "    \
-      "data, save it with `etcd-usher snapshot FILE --from-volume`, and restore that file. Grant start=ID only "       \
-      "once the old copies are permanently stopped (docs/disaster-recovery.md)")                                       \
+      "data, save it with `etcd-usher snapshot FILE --from-volume`, and restore that file "                            \
+      "(docs/disaster-recovery.md)")                                                                                   \
     X(120, START_UNSEEN, "start-unseen", "J1",                                                                         \
       "no quorum is reachable: starting etcd on its existing data so that the cluster can recover", NO_REMEDY)         \
     X(121, DEAD_DATA_WAITS, "dead-data-waits", "J2",                                                                   \

@@ -204,7 +204,7 @@ static const struct join_case cases[] = {
     CASE(overtaken_both_permits, ARCHIVE, ARCHIVE_BY_PERMIT, 0xa0, 0xc1, "archive=a0"),
     CASE(overtaken_and_unlisted, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(old_copies_are_down, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
-    CASE(old_copies_are_down_permit, START, START_UNSEEN, 0xa0, 0xc1, "start=a0"),
+    CASE(old_copies_are_down_permit, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(old_copies_without_us_are_down, START, START_UNSEEN, 0xa0, 0xc1, ""),
     CASE(listed_by_the_newer_members, START, START_LISTED, 0xa0, 0xc1, ""),
     CASE(rollback_of_another_member, START, START_LISTED, 0xa0, 0xc1, ""),

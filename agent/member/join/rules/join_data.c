@@ -57,7 +57,8 @@ static struct join_decision start_without_list(const struct join_facts *facts)
         return join_about_data(facts, join_wait(REASON_DEAD_DATA_WAITS, JOIN_AGAIN_MS));
     if (join_copy_responds(facts))
         return join_about_data(facts, join_refuse(REASON_COPY_LIVES));
-    if (old_copies_list_us(facts) && !facts->is_start_permitted)
+    /* No permit ends this wait: stopped copies look like an outage, and would replicate to us when they return. */
+    if (old_copies_list_us(facts))
         return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     if (record_knows_more(facts) && !facts->is_start_permitted)
         return join_about_data(facts, join_wait(REASON_OLDER_THAN_RECORD, JOIN_AGAIN_MS));
