@@ -140,7 +140,7 @@ static const struct flag_help {
     {NULL, "connection flags"},
     {"endpoints", "client URLs of the cluster's members; also dns:NAME:PORT, srv:DOMAIN, and HOST:PORT, which uses "
                   "https if any TLS flag or https URL is given. The hosts of ETCD_INITIAL_CLUSTER are added, unless "
-                  "this flag or USHER_ENDPOINTS names another member"},
+                  "this setting names another member"},
     {"local-endpoint", "client URL of this pod's etcd (default: from ETCD_LISTEN_CLIENT_URLS; else "
                        "http://127.0.0.1:2379, or https if --client-url uses it)"},
     {"cacert", "CA bundle that verifies etcd's server certificates"},

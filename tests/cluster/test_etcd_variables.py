@@ -99,6 +99,16 @@ def test_a_reinstalled_member_of_a_listed_cluster_does_not_bootstrap_again(bed, 
     assert a.pod.launch()["state"] == "hold"
 
 
+def test_a_retired_host_in_the_initial_cluster_is_not_joined(bed, hosts):
+    a, retired = listed_machines(hosts)
+    stopped = Machine(hosts, "stopped")
+    a.env["ETCDCTL_ENDPOINTS"] += f",http://{stopped.pod.client}"
+    retired.start_without_agent()
+    result = a.init("5s")
+    assert result.returncode == 4 and retired.pod.peer in result.stdout, result.stdout
+    assert len(bed.members(retired.pod)) == 1
+
+
 def test_a_listed_member_with_another_client_port_prevents_the_bootstrap(bed, hosts):
     a, b = listed_machines(hosts)
     b.serve_clients_at(4001)

@@ -66,7 +66,6 @@ static void the_initial_cluster_completes_the_endpoints(void **state)
     } rows[] = {
         {"", 2},
         {"ETCDCTL_ENDPOINTS=localhost:2379", 3},
-        {"ETCDCTL_ENDPOINTS=b:2379", 2},
         {"USHER_ENDPOINTS=https://a:2379,http://localhost:2379", 4},
     };
 
@@ -79,6 +78,9 @@ static void the_initial_cluster_completes_the_endpoints(void **state)
         assert_int_equal(settings.listed_peer_count, 2);
         assert_string_equal(settings.listed_peers[0], "http://b:2380");
     }
+    assert_true(read_with(members, "ETCDCTL_ENDPOINTS=b:2379"));
+    assert_int_equal(settings.endpoint_count, 1);
+    assert_int_equal(settings.listed_peer_count, 2);
     assert_true(read_with(members, "USHER_ENDPOINTS=https://d:2379"));
     assert_int_equal(settings.endpoint_count, 1);
     assert_int_equal(settings.listed_peer_count, 0);
