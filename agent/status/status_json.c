@@ -337,8 +337,9 @@ static json_t *last_data_object(const struct last_data *data)
         append(&members, json_pack("{so ss so}", "id", json_id_or_null(data->members[i].id.value), "role",
                                    data->members[i].is_learner ? "learner" : "voter", "peer_url",
                                    text_or_null(data->members[i].peer_url)));
-    return json_pack("{so so so}", "applied_index", count_of(data->applied_index), "revision", count_of(data->revision),
-                     "members", members);
+    return json_pack("{so so so so*}", "applied_index", count_of(data->applied_index), "revision",
+                     count_of(data->revision), "members", members, "is_unreached",
+                     data->is_unreached ? json_true() : NULL);
 }
 
 static json_t *other_cluster_object(const struct other_cluster *other)

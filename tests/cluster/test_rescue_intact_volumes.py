@@ -135,3 +135,18 @@ def test_a_slow_election_is_awaited(bed, deploy):
     with nothing_changes(west):
         assert west.kubectl.usher("rescue", "--yes").outcome == (3, "rescue-not-needed")
     put(pods[0], "accepted")
+
+
+@pytest.mark.one_version
+def test_a_quorum_that_serves_on_another_port_is_not_rescued(bed, deploy):
+    pods = bed.set(2)
+    west = deploy(pods).start()
+    put_on_disk(pods, "kept")
+    west.lose_nodes(*pods)
+    for pod in pods:
+        pod.etcd_flags = [f"--listen-client-urls=http://{pod.ip}:2479"]
+    west.return_nodes(*pods)
+    wait_until(lambda: all((reports_its_volume(pod) or {}).get("is_unreached") for pod in pods), "the agents report their volumes")
+
+    assert west.kubectl.usher("rescue", "--yes").outcome == (3, "rescue-not-needed")
+    assert client.call(f"{pods[0].ip}:2479", "/v3/kv/put", {"key": "YQ=="})

@@ -376,6 +376,7 @@ static void parse_last_data(const json_t *reported, struct last_data *out)
     }
     out->member_count = json_array_size(members);
     out->revision = (uint64_t)revision;
+    out->is_unreached = json_is_true(json_object_get(reported, "is_unreached"));
     out->applied_index = (uint64_t)applied;
 }
 

@@ -1,11 +1,13 @@
 /* After some time without a quorum, publishes in /status what our volume holds, so that `etcd-usher rescue` can choose
  * among the remaining volumes. etcd itself does not report that until it has had a quorum once. */
+#include "member/join/launcher_link.h"
 #include "member/tasks/voters.h"
 #include "usher/member/entry_points.h"
 #include "usher/member/tasks/task.h"
 #include "usher/volume/data_health.h"
 
 enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };
+enum { LISTENS_WITHIN_MS = 5000 }; /* etcd listens before it loads its data */
 
 struct last_data_memory {
     int64_t again_at_ms;
@@ -13,6 +15,8 @@ struct last_data_memory {
     struct voters voters;
     struct database_facts database;
     struct last_data data;
+    uint64_t unreached_process; /* the etcd that runs while the local endpoint is closed; 0 = none */
+    int64_t unreached_since_ms;
 };
 
 /* A damaged database must not be chosen, nor count as a surviving volume. Reads all pages until they pass once. */
@@ -25,10 +29,24 @@ static bool has_intact_database(struct last_data_memory *memory, const char *dat
     return memory->is_intact;
 }
 
+/* Such an etcd may serve at another address, so our failed reads prove no outage. */
+static bool watch_unreached(struct last_data_memory *memory, const struct iteration *iteration)
+{
+    uint64_t process =
+        iteration->own.port_accepts == TRI_NO ? etcd_process_stamp(iteration->usher->settings->plan_dir) : 0;
+    int64_t now_ms = iteration_now_ms(iteration);
+
+    if (process != memory->unreached_process)
+        memory->unreached_since_ms = now_ms;
+    memory->unreached_process = process;
+    return process != 0 && now_ms - memory->unreached_since_ms >= LISTENS_WITHIN_MS;
+}
+
 static void run_iteration(void *own, const struct iteration *iteration)
 {
     struct last_data_memory *memory = own;
     const struct usher *usher = iteration->usher;
+    bool is_unreached = watch_unreached(memory, iteration);
 
     if (usher->facts.wal.state != WAL_IDS || iteration_without_quorum_ms(iteration) < LAST_DATA_AFTER_MS) {
         memory->again_at_ms = 0;
@@ -46,6 +64,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     voters_read(iteration, &memory->voters);
     if (last_data_decide(&memory->voters, &memory->database, iteration->id, &memory->data))
         memory->data.revision = data_newest_revision(usher->settings->data_dir);
+    memory->data.is_unreached = is_unreached;
 }
 
 static void report(const void *own, struct report *out)

@@ -112,6 +112,7 @@ struct last_member {
 struct last_data {
     uint64_t applied_index; /* the last Raft entry applied to this data */
     uint64_t revision;      /* of the newest key */
+    bool is_unreached;      /* an etcd keeps running on this data, but not at the agent's --local-endpoint */
     size_t member_count;    /* the cluster's members, as stored on this volume */
     struct last_member members[MEMBERS_MAX];
 };

@@ -67,7 +67,8 @@
       "(docs/disaster-recovery.md). Without Kubernetes, see docs/without-kubernetes.md")                               \
     X(971, RESCUE_NOT_NEEDED, "rescue-not-needed", "Orders",                                                           \
       "no rescue is needed: the cluster has a quorum, or its members may have one",                                    \
-      "`etcd-usher status` shows why a member does not serve. If etcd rejects the agent, correct that first. If the "  \
+      "`etcd-usher status` shows why a member does not serve. If the agent cannot connect to a running etcd, correct " \
+      "that first. If the "                                                                                            \
       "outage has just begun, run the command again. If a member hangs, restart it, or add --gone=MEMBER to count it " \
       "as lost")                                                                                                       \
     X(972, RESCUE_MAY_RETURN, "rescue-may-return", "Orders",                                                           \

@@ -161,7 +161,7 @@ static bool may_serve(const struct volume_report *volume, const struct cluster_v
         if (url_equals(endpoint->address, volume->url) && (endpoint->has_quorum || hides_its_state(endpoint)))
             return true;
     }
-    return false;
+    return volume->data.is_unreached;
 }
 
 void rescue_gather_etcds(const struct volume_report *volumes, size_t count, const struct cluster_view *view,
