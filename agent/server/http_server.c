@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <microhttpd.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -454,13 +455,29 @@ int http_server_wait_ms(struct http_server *server)
     return (int)wait_ms;
 }
 
+/* After accept() has failed for lack of a descriptor, the library listens again only once a connection has closed, but
+ * other agents keep theirs open. Without any connection, it retries at once. Only errno shows that failure. */
+static void run_library(struct http_server *server)
+{
+    enum { NO_DESCRIPTOR_PAUSE_MS = 50 };
+
+    errno = 0;
+    (void)MHD_run(server->daemon);
+    if (errno != EMFILE && errno != ENFILE)
+        return;
+    if (server->counters.connections > 0)
+        evict_oldest(server);
+    else
+        (void)poll(NULL, 0, NO_DESCRIPTOR_PAUSE_MS);
+}
+
 void http_server_run(struct http_server *server)
 {
     uint64_t before = server->counters.connections;
-    (void)MHD_run(server->daemon);
+    run_library(server);
     /* Out of connections or descriptors, the library listens again only in its next run, which no event triggers. */
-    if (server->counters.connections == 0 && before > 0)
-        (void)MHD_run(server->daemon);
+    if (server->counters.connections < before)
+        run_library(server);
     if (server->counters.connections > 0 && deadline_is_over(server->sweep_at))
         server->sweep_at.at_ms = sweep(server, monotonic_ms());
 }
