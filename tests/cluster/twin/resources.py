@@ -158,6 +158,11 @@ def process_status(process, field):
     return Path(f"/proc/{process.popen.pid}/status").read_text().split(f"{field}:")[1].split()[0]
 
 
+def cpu_seconds(process):
+    user, system = Path(f"/proc/{process.popen.pid}/stat").read_text().split()[13:15]
+    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+
+
 def containers(*pods):
     return [process for pod in pods for process in (pod.etcd, pod.sidecar) if process is not None]
 
@@ -196,7 +201,7 @@ def agents_frozen_and_etcd_crashes(cluster):
 
 @kind(serving=2)
 def cpu_of_etcd_starved(cluster):
-    with throttled(cluster, [cluster.follower.etcd], cluster.random.uniform(2.1, 3)):
+    with throttled(cluster, [cluster.follower.etcd], cluster.random.uniform(2.1, 3), running_s=1.5):
         yield
 
 
@@ -232,7 +237,11 @@ def no_free_descriptor(processes):
 def descriptors_of_agents_exhausted(cluster):
     with no_free_descriptor([pod.sidecar for pod in cluster.agent_pods]):
         wait_until(lambda: not any(map(cluster.kubelet.is_ready, cluster.agent_pods)), "the agents accept no probe")
+        before = {pod.sidecar: cpu_seconds(pod.sidecar) for pod in cluster.agent_pods}
+        start = time.monotonic()
         yield
+        for agent, used_s in before.items():
+            assert cpu_seconds(agent) - used_s < (time.monotonic() - start) / 10, "the agent is in a busy loop"
 
 
 @kind(serving=2)
