@@ -116,8 +116,7 @@ static void add_url(char urls[ENDPOINT_TEXTS_MAX][URL_BYTES], size_t *count, con
 void settings_add_listed_members(struct settings *settings, const char *initial_cluster)
 {
     char entry[ENTRY_BYTES], client_url[URL_BYTES];
-    /* etcd ignores the list after its first start, so it may name a host that now belongs to another cluster. */
-    bool needs_endpoints = !settings_name_another_member(settings);
+    bool lists_us = false;
 
     while (initial_cluster != NULL && parse_next_entry(&initial_cluster, ",\r\n", entry)) {
         char *peer_url = entry;
@@ -126,9 +125,15 @@ void settings_add_listed_members(struct settings *settings, const char *initial_
         if (peer_url == NULL || strlen(peer_url) >= URL_BYTES || !url_is_valid(peer_url))
             continue;
         if (strcmp(name, settings->join.name) == 0 || url_list_contains(&settings->join.peer_urls, peer_url))
-            continue;
-        add_url(settings->listed_peers, &settings->listed_peer_count, peer_url);
-        if (needs_endpoints && guess_client_url(settings, peer_url, client_url))
-            add_url(settings->endpoints, &settings->endpoint_count, client_url);
+            lists_us = true;
+        else
+            add_url(settings->listed_peers, &settings->listed_peer_count, peer_url);
     }
+    /* A list without us was copied from another cluster. And etcd ignores the list after its first start, so it may
+     * name a retired host: endpoints that were configured are more reliable. */
+    if (!lists_us || settings_name_another_member(settings))
+        return;
+    for (size_t i = 0; i < settings->listed_peer_count; i++)
+        if (guess_client_url(settings, settings->listed_peers[i], client_url))
+            add_url(settings->endpoints, &settings->endpoint_count, client_url);
 }

@@ -8,6 +8,7 @@
  * Without a usable URL it takes etcd's default. */
 void settings_choose_local_endpoint(struct settings *settings, const char *listen_client_urls);
 
-/* Adds the other members of ETCD_INITIAL_CLUSTER to `listed_peers`, as far as they fit. If `endpoints` names no other
- * member, they are added there too. Call it after the name, the local URLs and the endpoints' schemes are final. */
+/* Adds the other members of ETCD_INITIAL_CLUSTER to `listed_peers`, as far as they fit. If the list has this member,
+ * and `endpoints` names no other member, they are added there too. Call it after the name, the local URLs and the
+ * endpoints' schemes are final. */
 void settings_add_listed_members(struct settings *settings, const char *initial_cluster);

@@ -109,6 +109,15 @@ def test_a_retired_host_in_the_initial_cluster_is_not_joined(bed, hosts):
     assert len(bed.members(retired.pod)) == 1
 
 
+def test_an_initial_cluster_that_was_copied_from_another_cluster_is_not_joined(bed, hosts):
+    copy, original = listed_machines(hosts)
+    original.start_without_agent()
+    copy.env["ETCD_INITIAL_CLUSTER"] = original.env["ETCD_INITIAL_CLUSTER"]
+    result = copy.init("5s")
+    assert result.returncode == 4 and "ETCD_INITIAL_CLUSTER" in result.stdout, result.stdout
+    assert len(bed.members(original.pod)) == 1
+
+
 def test_a_listed_member_with_another_client_port_prevents_the_bootstrap(bed, hosts):
     a, b = listed_machines(hosts)
     b.serve_clients_at(4001)
