@@ -113,6 +113,8 @@ def test_the_inherited_retention_applies_only_to_the_configured_location(aged, f
     for other in ("s3://backups/daily", "s3://backups", "s3://other/etcd", "file:/etcd"):
         done, deleted = snapshot("--snapshot-keep=1", USHER_SNAPSHOT_TO=other, USHER_SNAPSHOT_KEEP_FOR="7d")
         assert (done.returncode, deleted) == (0, set()), done.stderr
+    done, deleted = snapshot(USHER_SNAPSHOT_TO="s3://backups/daily", USHER_SNAPSHOT_KEEP="20")
+    assert (done.returncode, deleted) == (0, set()), "an inherited count still protects files"
 
     done, deleted = snapshot(flag, USHER_SNAPSHOT_TO=configured, USHER_SNAPSHOT_KEEP_FOR="7d")
     assert deleted == expired

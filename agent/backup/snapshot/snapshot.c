@@ -340,16 +340,18 @@ static bool is_other_location(const struct copy *copy)
            (target->kind != STORE_FILE && has_flag(settings, "--s3-endpoint"));
 }
 
-/* A command in a pod inherits the variables of the schedule. Elsewhere, only the command's own flags count. */
-static void set_limits(const struct copy *copy, struct snapshot_retention *retention)
+/* A command in a pod inherits the variables of the schedule. In another location they can protect files, but only a
+ * flag can cause a deletion. A count alone deletes nothing in a bucket. */
+static bool retention_applies(const struct copy *copy)
 {
     const struct settings *settings = copy->admin->settings;
-    bool inherits = !is_other_location(copy);
+    bool has_count = settings->snapshot_keep > 0, has_period = settings->snapshot_keep_for_ms > 0;
 
-    if (inherits || has_flag(settings, "--snapshot-keep"))
-        retention->keep = settings->snapshot_keep;
-    if (inherits || has_flag(settings, "--snapshot-keep-for"))
-        retention->keep_for_s = settings->snapshot_keep_for_ms / 1000;
+    if (!is_other_location(copy))
+        return has_count || has_period;
+    if (has_period && has_flag(settings, "--snapshot-keep-for"))
+        return true;
+    return has_count && has_flag(settings, "--snapshot-keep") && store_location(copy->target.store)->kind == STORE_FILE;
 }
 
 static void report_deletions(const struct copy *copy)
@@ -367,14 +369,16 @@ static void report_deletions(const struct copy *copy)
 static void apply_retention(const struct copy *copy)
 {
     struct usher *usher = &copy->admin->usher;
-    struct snapshot_retention retention = {.verified = copy->target.name, .record = &usher->record};
+    struct snapshot_retention retention = {.keep = usher->settings->snapshot_keep,
+                                           .keep_for_s = usher->settings->snapshot_keep_for_ms / 1000,
+                                           .verified = copy->target.name,
+                                           .record = &usher->record};
     const struct store_limits limits = retention_limits(copy);
     struct usher_error why;
 
     if (!snapshot_target_is_series(&copy->target) || copy->unverified_cause != NULL || usher->settings->from_volume)
         return;
-    set_limits(copy, &retention);
-    if (retention.keep == 0 && retention.keep_for_s == 0)
+    if (!retention_applies(copy))
         return;
     if (has_diverged(copy)) {
         admin_print(copy->admin, "warning: nothing is deleted, because the location has writes that the cluster lost");
