@@ -283,6 +283,7 @@ def test_a_member_that_was_added_under_another_spelling(bed, names, url):
     add_by_hand(pods[0], url)
     pods[1].begin()
     finish(pods[1])
+    wait_until(lambda: any(pods[1].peer in member["peerURLs"] for member in bed.members(pods[0])), "the other agent has reached the configured URL")
     bed.check(pods)
 
 
@@ -304,4 +305,5 @@ def test_machines_get_new_names(bed, names):
     for pod in pods:
         pod.wait_ready()
     assert [pod.member_id for pod in pods] == before
+    wait_until(lambda: any(pods[2].peer in member["peerURLs"] for member in bed.members(pods[0])), "the other agents have reached the new URL")
     bed.check(pods)
