@@ -267,7 +267,7 @@ static void add_possible_quorum(struct message *message, const struct restore_ru
     if (member == NULL)
         return;
     admin_describe_endpoints(run->admin, endpoints);
-    message_seen(message, "the etcd of %s reports a leader, or rejects the agent%s%s", member->name,
+    message_seen(message, "the etcd of %s reports a leader, or runs while the agent cannot query it%s%s", member->name,
                  endpoints[0] != '\0' ? ": " : "", endpoints);
 }
 
@@ -395,12 +395,30 @@ static bool is_ordinary_wait(const struct restore_run *run, const struct restore
     return decision->step == STEP_WAIT && time(NULL) - run->admin->usher.record.restore.at_s < USUAL_RESTORE_S;
 }
 
+static void explain_two_histories(struct message *out, const struct rescue_facts *volumes)
+{
+    const struct member *member = member_list_find(&volumes->list, rescue_decide(volumes).target);
+
+    message_set(out, "the volumes have two histories, so a rescue cannot choose one");
+    if (member == NULL)
+        return;
+    message_seen(out, "%s found that other members ran on old copies of their volumes", member->name);
+    message_next(out,
+                 "to keep their data, add --gone=%s. To keep the data of %s, run `etcd-usher snapshot FILE "
+                 "--from-volume` there, and restore that file (docs/disaster-recovery.md)",
+                 member->name, member->name);
+}
+
 void restore_explain(const struct restore_run *run, const struct restore_decision *decision, struct message *out)
 {
     enum reason reason = decision->reason == REASON_SNAPSHOT_TOO_NEW ? REASON_RESTORE_UNUSABLE : decision->reason;
 
     if (reason == REASON_RESCUE_UNREAD && decision->slot == NULL) {
         explain_unread_set(out);
+        return;
+    }
+    if (reason == REASON_CLUSTER_IS_OLDER) {
+        explain_two_histories(out, &run->facts.volumes);
         return;
     }
     if (reason == REASON_MOVED_AWAY) {

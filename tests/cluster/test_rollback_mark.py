@@ -7,7 +7,7 @@ import pytest
 from bed import Writer
 from bed.client import read_keys
 from bed.process import unless_refused, wait_until
-from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, put, put_on_disk  # noqa: F401 (a fixture)
+from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, log_of, put, put_on_disk  # noqa: F401 (a fixture)
 from bed.waits import assert_writes_continue, leader_of
 
 REASON = "cluster-is-older"
@@ -127,9 +127,8 @@ def test_it_rejoins_once_the_right_volumes_are_back(bed, pods):
     assert "newer" in read_keys(old[0].client) and not mark_of(newest)
 
 
-@pytest.mark.slow
-def test_a_restore_from_its_volume_keeps_the_newer_data(bed, deploy):
-    *old, newest = pods = bed.set(3)
+def deploy_two_histories(bed, deploy, pods):
+    *old, newest = pods
     cluster = deploy(pods).start()
     bed.settle(pods)
     cluster.lose_nodes(*pods)
@@ -143,6 +142,27 @@ def test_a_restore_from_its_volume_keeps_the_newer_data(bed, deploy):
     cluster.wait_ready(old).return_nodes(newest)
     wait_for_mark(newest)
     overtake(old[0])
+    return cluster
+
+
+@pytest.mark.slow
+def test_a_rescue_does_not_choose_between_the_histories(bed, deploy):
+    *old, newest = pods = bed.set(3)
+    cluster = deploy_two_histories(bed, deploy, pods)
+    put_on_disk(old, "last")
+    cluster.replace_volumes(old[1])
+    wait_until(lambda: "two histories" in str(log_of(old[0], "restore-advice")), "the advice", 120)
+
+    refused = cluster.kubectl.usher("rescue", "--yes")
+    assert refused.outcome == (3, REASON) and f"--gone={newest.name}" in refused.output
+    assert cluster.kubectl.usher("rescue", f"--gone={newest.name}", "--yes").outcome == COMPLETE
+    assert "last" in read_keys(old[0].client)
+
+
+@pytest.mark.slow
+def test_a_restore_from_its_volume_keeps_the_newer_data(bed, deploy):
+    *old, newest = pods = bed.set(3)
+    cluster = deploy_two_histories(bed, deploy, pods)
     before, file = Cluster.of(old[0]), bed.folder / "newer.db"
 
     saved = cluster.exec(newest, "snapshot", file, "--from-volume")

@@ -167,6 +167,11 @@ static void write_advice(const struct usher *usher, struct site_survey *survey, 
     survey->volumes.is_election_over = usher->advice.outage_lasts;
     if (!list_gone(usher, survey, &gone) || rescue_decide(&survey->volumes).reason == REASON_RESCUE_NOT_NEEDED)
         return;
+    if (rescue_decide(&survey->volumes).reason == REASON_CLUSTER_IS_OLDER) {
+        bounded_text_add_c(
+            text, "the volumes have two histories. The pod that reports cluster-is-older says how to choose one");
+        return;
+    }
     gather_sources(usher, survey, &sources);
     newest = restore_sources_newest(&sources, &usher->record);
     if (newest == NULL)

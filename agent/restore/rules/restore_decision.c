@@ -382,7 +382,8 @@ static struct restore_decision choose_volume(const struct restore_facts *facts)
         set_record_restore_is_pending(facts->local->record))
         return refuse(REASON_RESTORE_IN_PROGRESS); /* a quorum's volumes exist: --cancel starts them again */
     if (!is_abandoned(facts) &&
-        (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS))
+        (rescue.reason == REASON_RESCUE_NOT_NEEDED || rescue.reason == REASON_VERIFY_TWO_CLUSTERS ||
+         rescue.reason == REASON_CLUSTER_IS_OLDER))
         return step(rescue.action == ADMIN_WAIT ? STEP_WAIT : STEP_REFUSE, rescue.reason, NULL);
     if (chosen == facts->members.list.count)
         return refuse(REASON_RESCUE_NOTHING_LEFT);

@@ -68,9 +68,8 @@
     X(971, RESCUE_NOT_NEEDED, "rescue-not-needed", "Orders",                                                           \
       "no rescue is needed: the cluster has a quorum, or its members may have one",                                    \
       "`etcd-usher status` shows why a member does not serve. If the agent cannot connect to a running etcd, correct " \
-      "that first. If the "                                                                                            \
-      "outage has just begun, run the command again. If a member hangs, restart it, or add --gone=MEMBER to count it " \
-      "as lost")                                                                                                       \
+      "that first. If the outage has just begun, run the command again. If a member hangs, restart it, or add "        \
+      "--gone=MEMBER to count it as lost")                                                                             \
     X(972, RESCUE_MAY_RETURN, "rescue-may-return", "Orders",                                                           \
       "this member's agent is unreachable, and its volume may have newer data",                                        \
       "start its pod or machine, including the agent. If its volume is permanently lost, add --gone=MEMBER to "        \

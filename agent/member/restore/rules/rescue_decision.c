@@ -93,6 +93,7 @@ static void apply_volume(const struct volume_report *volume, struct rescue_facts
         out->revisions[index] = volume->data.revision;
         out->quorum_at_s[index] = volume->quorum_at_s;
     }
+    out->saw_rollback[index] |= volume->waits_for == REASON_CLUSTER_IS_OLDER;
     memcpy(member->name, volume->slot, sizeof volume->slot);
     /* A learner is listed by its ID alone, which does not identify its site. */
     if (member->peer_urls.count == 0 && volume->url[0] != '\0') {
@@ -196,6 +197,23 @@ static struct member_id find_by_status(const struct rescue_facts *facts, enum vo
     return (struct member_id){0};
 }
 
+/* Raft indexes do not order two histories. Returns a member with the original one, if a volume may have the other. */
+static struct member_id find_other_history(const struct rescue_facts *facts)
+{
+    struct member_id original = {0};
+    bool has_other = false;
+
+    for (size_t i = 0; i < facts->list.count; i++) {
+        if (facts->is_gone[i])
+            continue;
+        if (facts->saw_rollback[i])
+            original = facts->list.members[i].id;
+        else
+            has_other |= facts->statuses[i] == VOLUME_PRESENT;
+    }
+    return has_other ? original : (struct member_id){0};
+}
+
 /* Ties go to the lowest ID, so that every pod gets the same result. */
 static struct member_id find_highest(const struct rescue_facts *facts)
 {
@@ -241,6 +259,8 @@ struct admin_decision rescue_decide(const struct rescue_facts *facts)
         return admin_decided(ADMIN_WAIT, REASON_RESCUE_NOT_NEEDED);
     if (rescue_has_quorum_of_volumes(facts) && member_id_is_known(find_serving(facts)))
         return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_NOT_NEEDED, find_serving(facts));
+    if (member_id_is_known(find_other_history(facts)))
+        return admin_decided_for(ADMIN_REFUSE, REASON_CLUSTER_IS_OLDER, find_other_history(facts));
     if (member_id_is_known(unread))
         return admin_decided_for(ADMIN_REFUSE, REASON_RESCUE_UNREAD, unread);
     if (member_id_is_known(unresponsive))

@@ -37,6 +37,7 @@ struct rescue_facts {
     struct member_list list;
     size_t listed_count;                      /* how many entries come from the newest volume */
     enum volume_status statuses[MEMBERS_MAX]; /* by index in `list`, like the following arrays */
+    bool saw_rollback[MEMBERS_MAX];           /* its agent holds it back, because the others ran on old copies */
     bool is_gone[MEMBERS_MAX];                /* an operator declared that its etcd will never serve again (--gone) */
     uint64_t applied[MEMBERS_MAX], revisions[MEMBERS_MAX];
     int64_t quorum_at_s[MEMBERS_MAX];
