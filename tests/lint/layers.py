@@ -152,6 +152,8 @@ def check_destructive() -> list[str]:
         rows = [line.split("|") for line in text_of(AUDIT).splitlines() if line.startswith("| `") and f"`{name}`" in line.split("|")[1]]
         listed = {path for row in rows for path in re.findall(r"`(agent/\S+\.c)`", row[2])}
         problems += [f"{AUDIT}: the rows of `{name}` must name exactly these callers: {', '.join(sorted(callers))}"] if listed != callers else []
+    tests = "".join(text_of(path) for path in glob.glob("tests/cluster/test_*.py"))
+    problems += [f"{AUDIT}: there is no {name}" for name in re.findall(r"`(test_\w+)`", text_of(AUDIT)) if f"def {name}(" not in tests]
     return problems
 
 
