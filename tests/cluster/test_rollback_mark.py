@@ -124,7 +124,7 @@ def test_it_rejoins_once_the_right_volumes_are_back(bed, pods):
     newest.start_and_wait()
 
     bed.check(pods)
-    assert "newer" in read_keys(old[0].client) and not mark_of(newest)
+    assert "newer" in read_keys(old[0].client) and newest.member_id != int(member, 16)
 
 
 def deploy_two_histories(bed, deploy, pods):
