@@ -67,6 +67,7 @@ def test_a_scheme_that_etcd_does_not_serve_is_not_registered(bed):
     await_refusal(pod, "url-unreachable")
 
 
+@pytest.mark.every_version
 def test_only_an_address_that_the_peer_certificate_covers_is_registered(bed):
     pod, = bed.set(1, leave="asked")
     authority = Authority(bed.folder, "ours")
@@ -74,6 +75,8 @@ def test_only_an_address_that_the_peer_certificate_covers_is_registered(bed):
     pod.peer, covered, uncovered = (f"https://{ip}:2380" for ip in (pod.ip, bed.address(100), bed.address(101)))
     pod.etcd_flags = [f"--listen-peer-urls={pod.peer},{covered},{uncovered}", f"--peer-trusted-ca-file={authority.ca}", "--peer-client-cert-auth",
                       f"--peer-cert-file={files['cert']}", f"--peer-key-file={files['key']}"]
+    if bed.version != "3.4":
+        pod.etcd_flags.append("--tls-max-version=TLS1.2")  # the agent, which has no peer certificate, is then rejected within the handshake
     pod.start_and_wait()
     restart_with(pod, uncovered)
     await_refusal(pod, "url-unreachable")

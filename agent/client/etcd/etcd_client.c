@@ -11,7 +11,11 @@
 
 static struct http_tls tls_of(const struct tls_settings *settings)
 {
-    return (struct http_tls){settings->cacert, settings->cert, settings->key, settings->server_name, true, false};
+    return (struct http_tls){.ca_file = settings->cacert,
+                             .cert_file = settings->cert,
+                             .key_file = settings->key,
+                             .server_name = settings->server_name,
+                             .keeps_previous = true};
 }
 
 bool etcd_client_init(struct etcd_client *client, const struct settings *settings, int wake_fd, struct usher_error *err)

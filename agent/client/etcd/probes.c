@@ -74,6 +74,7 @@ void etcd_probe_ports(void *client, const char *const *urls, size_t count, const
         tls.ca_file = files_or_null->authority;
         tls.cert_file = files_or_null->certificate;
         tls.key_file = files_or_null->key;
+        tls.verifies_host_first = tls.cert_file[0] == '\0';
         probe_pending(client, urls, count, &tls, deadline, out_answers);
         tls.limits_to_tls12 = false; /* some servers support only TLS 1.3 */
     }

@@ -1,6 +1,7 @@
 #include "transfer.h"
 
 #include <openssl/crypto.h>
+#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -104,14 +105,31 @@ static bool use_server_name(struct transfer *transfer, const char *url, const ch
            curl_easy_setopt(transfer->easy, CURLOPT_URL, rewritten) == CURLE_OK;
 }
 
+static bool expect_host(SSL_CTX *context, const char *url)
+{
+    X509_VERIFY_PARAM *expected = SSL_CTX_get0_param(context);
+    struct url_parts parts = url_split(url);
+    char host[URL_BYTES];
+
+    if (parts.host.length > 1 && parts.host.start[parts.host.length - 1] == '.')
+        parts.host.length--;
+    if (!url_span_copy(parts.host, host, sizeof host))
+        return false;
+    X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+    return X509_VERIFY_PARAM_set1_ip_asc(expected, host) == 1 || X509_VERIFY_PARAM_set1_host(expected, host, 0) == 1;
+}
+
 /* Called once the TCP connection is established. libcurl 8.x gives no other sign of that while a handshake hangs. */
 static CURLcode on_ssl_context(CURL *easy, void *context, void *self)
 {
     struct transfer *transfer = self;
+    const struct http_tls *tls = transfer->request.tls;
 
     (void)easy;
     transfer->began_tls = true;
     server_certificate_watch(transfer->certificates, context, transfer->request.url);
+    if (tls != NULL && tls->verifies_host_first && !expect_host(context, transfer->request.url))
+        return CURLE_SSL_CONNECT_ERROR;
     return CURLE_OK;
 }
 

@@ -77,6 +77,14 @@ static void read_reach(const struct iteration *iteration, const struct url_list 
     memcpy(facts->former_reach, reach + facts->peer_urls->count, former->count * sizeof *reach);
 }
 
+/* A TLS port may end a handshake without a client certificate silently, but only after it has sent its own. */
+static bool speaks_other_protocol(const struct world *world, const char *url, enum port_result result)
+{
+    if (result == PORT_NO_REPLY && url_is_https(url))
+        return world->network.read_certificate(world->self, url, NULL, deadline_in_ms(REACH_MS)).until_s == 0;
+    return result == PORT_NO_REPLY || result == PORT_OTHER;
+}
+
 /* Connects as a peer would, but without a client certificate. Without a peer CA, the certificate is not judged. */
 static bool is_rejected(struct urls_memory *memory, const struct iteration *iteration)
 {
@@ -91,7 +99,7 @@ static bool is_rejected(struct urls_memory *memory, const struct iteration *iter
     usher->world->network.identify_ports(usher->world->self, urls, ours->count, files.authority != NULL ? &files : NULL,
                                          deadline_in_ms(REACH_MS), answers);
     for (size_t i = 0; i < ours->count; i++)
-        if (answers[i].result == PORT_NO_REPLY || answers[i].result == PORT_OTHER ||
+        if (speaks_other_protocol(usher->world, urls[i], answers[i].result) ||
             (answers[i].result == PORT_SERVER_UNTRUSTED && files.authority != NULL))
             return true;
     return false;

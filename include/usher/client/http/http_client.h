@@ -21,6 +21,8 @@ struct http_tls {
     /* Limit to TLS 1.2. With 1.3 a server rejects the client certificate after the handshake, and its alert may be lost
      * when it closes the connection. */
     bool limits_to_tls12;
+    /* Verify the URL's host during the handshake. libcurl does so afterwards, so never if the server rejects us. */
+    bool verifies_host_first;
 };
 
 struct http_reply;
