@@ -137,7 +137,7 @@ static void one_down(void) { sidecar.usher.view.endpoints[2].state = ENDPOINT_UN
 
 static void no_quorum(void)
 {
-    static const struct last_data data = {900, 77, 2, {{{1}, false, "http://a:2380"}, {{2}, true, ""}}};
+    static const struct last_data data = {900, 77, false, 2, {{{1}, false, "http://a:2380"}, {{2}, true, ""}}};
 
     sidecar.iteration.quorum_read_at_ms = sidecar.iteration.list_read_at_ms = now_ms - 45000;
     sidecar.iteration.own.leader.value = 0;
