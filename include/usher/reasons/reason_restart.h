@@ -19,7 +19,7 @@
     X(456, URL_TAKEN, "url-taken", "J3", "cannot update this member's peer URL: another member uses the new one",      \
       "correct --peer-url")                                                                                            \
     X(457, URL_WAITS, "url-waits", "J3",                                                                               \
-      "the member list keeps this member's previous peer URL: too few other voters have reached the new one",          \
+      "keeping this member's previous peer URL: too few voters have reached the new one",                              \
       "set --peer-url to the registered URL, or to one that every member resolves. The other voters' agents check "    \
       "it, so start any that are down. If they cannot, connect to it from each member yourself, and only then run "    \
       "`etcdctl member update`")                                                                                       \
