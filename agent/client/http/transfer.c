@@ -123,12 +123,11 @@ static bool expect_host(SSL_CTX *context, const char *url)
 static CURLcode on_ssl_context(CURL *easy, void *context, void *self)
 {
     struct transfer *transfer = self;
-    const struct http_tls *tls = transfer->request.tls;
 
     (void)easy;
     transfer->began_tls = true;
     server_certificate_watch(transfer->certificates, context, transfer->request.url);
-    if (tls != NULL && tls->verifies_host_first && !expect_host(context, transfer->request.url))
+    if (transfer->verifies_host_first && !expect_host(context, transfer->request.url))
         return CURLE_SSL_CONNECT_ERROR;
     return CURLE_OK;
 }
@@ -144,6 +143,7 @@ static bool set_tls(struct transfer *transfer, const char *url, const struct htt
         return false;
     if (tls == NULL)
         return true;
+    transfer->verifies_host_first = tls->verifies_host_first;
     if (!tls_memory_use(easy, transfer->tls != NULL ? transfer->tls : &(struct tls_set){.files = *tls},
                         transfer->uses_previous))
         return false;

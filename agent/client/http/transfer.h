@@ -30,6 +30,7 @@ struct transfer {
     struct http_reply refusal;     /* the reply to the JSON attempt; valid if its tcp_accepted is set */
     struct bounded_text refusal_text;
     struct grpc_reader grpc;
+    bool verifies_host_first; /* a copy: the request's TLS settings may be gone by the handshake */
 };
 
 /* Returns NULL if out of memory. `easy` is created, but not yet configured. */
