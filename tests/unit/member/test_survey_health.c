@@ -249,10 +249,10 @@ static void an_unanswered_request_counts_only_on_the_members_host(void **state)
     (void)state;
     use_third(VARS(90, 3, 90), NULL);
     third.leaves_requests_waiting = true;
-    member->peer_urls = (struct url_list){.count = 1, .url = {"http://third:2380"}};
-    member->client_urls = (struct url_list){.count = 1, .url = {"http://third:2379"}};
+    member->peer_urls = (struct url_list){.count = 1, .url = {"http://2.member:2380"}};
+    member->client_urls = (struct url_list){.count = 1, .url = {"http://2.member:2379"}};
     assert_false(is_healthy());
-    member->client_urls = (struct url_list){.count = 1, .url = {"http://proxy:2379"}};
+    member->client_urls = (struct url_list){.count = 1, .url = {"http://2.proxy:2379"}};
     assert_true(is_healthy());
 }
 
