@@ -13,7 +13,8 @@ enum { STEP_MS = 1000, LIMIT_MS = 3 * STEP_MS };
 
 /* One letter for each observation. r: responds. s: silent. u: not asked. c: closed port. f: responds, but must not run.
  * n: no process. S: silent, and has served before the sidecar started. e: an error. t: the connection attempt times
- * out. w: silent, and the database has changed. A digit begins another process. */
+ * out. w: silent, and the database has changed. x: silent, and the database is not visible. A digit begins another
+ * process. */
 static struct hang_facts facts_of(char letter, uint64_t process)
 {
     return (struct hang_facts){
@@ -22,9 +23,9 @@ static struct hang_facts facts_of(char letter, uint64_t process)
                         : letter == 't'              ? TRI_UNKNOWN
                                                      : TRI_YES,
         .has_responded = letter == 'r' || letter == 'f',
-        .has_timed_out = strchr("sStw", letter) != NULL ? TRI_YES
-                         : letter == 'e'                ? TRI_NO
-                                                        : TRI_UNKNOWN,
+        .has_timed_out = strchr("sStwx", letter) != NULL ? TRI_YES
+                         : letter == 'e'                 ? TRI_NO
+                                                         : TRI_UNKNOWN,
         .must_not_run = letter == 'f',
         .has_served = letter == 'S',
     };
@@ -40,7 +41,7 @@ static int killed_at(const char *observations)
         struct hang_facts facts = facts_of(observations[i], process);
         facts.now_ms = (int64_t)i * STEP_MS;
         database_stamp += observations[i] == 'w';
-        facts.database_stamp = facts.has_timed_out == TRI_YES ? database_stamp : 0;
+        facts.database_stamp = facts.has_timed_out == TRI_YES && observations[i] != 'x' ? database_stamp : 0;
         if (observations[i] >= '2' && observations[i] <= '9')
             process++;
         else if (hang_watch_add(&watch, &facts, LIMIT_MS))
@@ -69,6 +70,7 @@ static void each_history_gives_its_result(void **state)
         {"every handshake fails", "reeeee", -1},
         {"one error restarts the time", "rsssesss", -1},
         {"it writes for its connected clients", "rsswsswssw", -1},
+        {"the agent cannot see its database", "rxxxxxxxx", -1},
         {"it stops writing", "rswssss", 6},
         {"it is frozen until its backlog is full", "rsstt", 4},
         {"each start has its own time", "SSS2SSS3SSS", -1},

@@ -1,9 +1,10 @@
 #include "hang_decision.h"
 
 /* An etcd without free file descriptors ignores new connections, but still serves the existing ones. */
-static bool has_written(const struct hang_watch *watch, const struct hang_facts *facts)
+static bool may_have_written(const struct hang_watch *watch, const struct hang_facts *facts)
 {
-    return facts->has_timed_out == TRI_YES && facts->database_stamp != watch->database_stamp;
+    return facts->has_timed_out == TRI_YES &&
+           (facts->database_stamp == 0 || facts->database_stamp != watch->database_stamp);
 }
 
 /* A starting etcd accepts connections, but responds only once it has loaded its data and joined a quorum. */
@@ -17,7 +18,7 @@ static enum hang_sign sign_of(const struct hang_watch *watch, const struct hang_
         facts->has_timed_out == TRI_NO)
         return HANG_NONE;
     if (watch->sign == HANG_SILENT)
-        return has_written(watch, facts) ? HANG_NONE : HANG_SILENT;
+        return may_have_written(watch, facts) ? HANG_NONE : HANG_SILENT;
     /* A connection attempt also times out at a wrong address. So the silence begins with one that was accepted. */
     return facts->has_timed_out == TRI_YES && facts->port_accepts == TRI_YES ? HANG_SILENT : HANG_NONE;
 }

@@ -20,7 +20,7 @@ struct hang_facts {
     enum tri port_accepts;
     bool has_responded;      /* in this iteration, with its member ID */
     enum tri has_timed_out;  /* a request got neither a response nor an error; unknown = not asked in this iteration */
-    uint64_t database_stamp; /* with a timeout: changes whenever etcd writes to its database */
+    uint64_t database_stamp; /* with a timeout: changes whenever etcd writes to its database; 0 = unknown */
     bool must_not_run;
     bool has_served; /* an agent has seen this process respond, possibly before the sidecar restarted */
 };
