@@ -13,6 +13,8 @@
 #include "usher/status/status_formats.h"
 #include "usher/util/net_clients.h"
 
+enum { ACCEPT_PAUSE_MS = 100 };
+
 enum client_state {
     CLIENT_FREE = 0,
     CLIENT_READING, /* the request line is incomplete */
@@ -35,6 +37,8 @@ struct control {
     struct serve_parts parts;
     struct sockaddr_un address;
     int listen_fd;
+    bool has_accept_failed;       /* as without a free file descriptor. The listener then stays readable */
+    struct deadline accept_again; /* after such a failure */
     struct client clients[CONTROL_CLIENTS_MAX];
     struct published_status status; /* for `status` */
 };
@@ -193,6 +197,8 @@ static void accept_all(struct control *control)
         *entry = (struct client){.state = CLIENT_READING, .fd = fd, .deadline = deadline_in_ms(CONTROL_REQUEST_MS)};
         bounded_text_init(&entry->out, CONTROL_ANSWER_BYTES);
     }
+    control->has_accept_failed = errno != EAGAIN;
+    control->accept_again = deadline_in_ms(ACCEPT_PAUSE_MS);
 }
 
 void control_run(struct control *control)
@@ -206,7 +212,7 @@ void control_run(struct control *control)
 size_t control_polls(const struct control *control, struct pollfd out_polls[CONTROL_POLLS_MAX])
 {
     size_t count = 0;
-    out_polls[count++] = (struct pollfd){.fd = control->listen_fd, .events = POLLIN};
+    out_polls[count++] = (struct pollfd){.fd = control->has_accept_failed ? -1 : control->listen_fd, .events = POLLIN};
     for (size_t i = 0; i < CONTROL_CLIENTS_MAX; i++) {
         const struct client *client = &control->clients[i];
         if (client->state == CLIENT_FREE)
@@ -221,7 +227,7 @@ size_t control_polls(const struct control *control, struct pollfd out_polls[CONT
 
 int control_wait_ms(const struct control *control)
 {
-    int64_t wait_ms = -1;
+    int64_t wait_ms = control->has_accept_failed ? deadline_left_ms(control->accept_again) : -1;
     for (size_t i = 0; i < CONTROL_CLIENTS_MAX; i++) {
         if (control->clients[i].state == CLIENT_FREE)
             continue;
