@@ -14,18 +14,21 @@ enum { TRY_EVERY_MS = 60 * 1000, TRY_AGAIN_MS = 2000, CLEAN_EVERY_MS = 15 * 1000
 struct volume_memory {
     enum tri is_writable;
     int64_t tried_at_ms, clean_at_ms;
-    bool was_abandoned; /* at the last check, a staged snapshot belonged to no command and no request */
+    uint64_t prompt_count; /* at the last try */
+    bool was_abandoned;    /* at the last check, a staged snapshot belonged to no command and no request */
 };
 
 /* A failed write makes etcd exit, and `etcd-usher restore` prompts us before it decides. */
 static void try_volume(struct volume_memory *memory, const struct iteration *iteration)
 {
     int64_t now_ms = iteration_now_ms(iteration);
-    bool is_urgent = iteration->is_prompted || !iteration->own.answered || memory->is_writable != TRI_YES;
+    bool is_prompted = memory->prompt_count != iteration->prompt_count;
+    bool is_urgent = is_prompted || !iteration->own.answered || memory->is_writable != TRI_YES;
 
     if (memory->tried_at_ms != 0 && now_ms - memory->tried_at_ms < (is_urgent ? TRY_AGAIN_MS : TRY_EVERY_MS))
         return;
     memory->tried_at_ms = now_ms;
+    memory->prompt_count = iteration->prompt_count;
     memory->is_writable = volume_try_write(iteration->usher->settings->data_dir, iteration->usher->settings->wal_dir);
 }
 

@@ -422,6 +422,25 @@ static void a_long_outage_names_the_command(void **state)
     assert_string_equal(sidecar.report.restore_advice, "");
 }
 
+static enum tri reported_as_writable(void)
+{
+    fake.jumped_ms += 3000;
+    fake_world_take(&sidecar, &task_restore);
+    fake_world_take(&sidecar, &task_volume);
+    return sidecar.report.status.volume_is_writable;
+}
+
+static void a_prompt_renews_the_check_of_the_volume(void **state)
+{
+    (void)state;
+    sidecar.iteration.own.answered = true;
+    assert_int_equal(reported_as_writable(), TRI_YES);
+    snprintf(fake.settings.data_dir, sizeof fake.settings.data_dir, "/nonexistent");
+    assert_int_equal(reported_as_writable(), TRI_YES);
+    sidecar.iteration.is_prompted = true;
+    assert_int_equal(reported_as_writable(), TRI_UNKNOWN);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, scratch_remove)
@@ -443,6 +462,7 @@ int main(void)
         TEST(a_warning_is_not_quoted_as_the_error_of_a_trial),
         TEST(a_member_that_was_scaled_away_is_not_awaited),
         TEST(a_long_outage_names_the_command),
+        TEST(a_prompt_renews_the_check_of_the_volume),
     };
 
     return cmocka_run_group_tests_name("sidecar_restore", tests, NULL, NULL);
