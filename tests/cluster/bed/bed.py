@@ -3,6 +3,7 @@ import functools
 import json
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 import uuid
@@ -136,10 +137,16 @@ class Pod:
     def start_and_wait(self, *extra, **how):
         return self.start(*extra, **how).wait_ready()
 
+    def accepts_hook(self):
+        """The socket's file exists before the sidecar listens, and after it was killed."""
+        with socket.socket(socket.AF_UNIX) as control:
+            control.settimeout(5)
+            return control.connect_ex(str(self.plan / "control.sock")) == 0
+
     def stop(self, hook=True):
         """As the kubelet: the hook first, then SIGTERM to all. The hook must succeed."""
         if hook and self.sidecar is not None:
-            wait_until(lambda: (self.plan / "control.sock").exists() or not self.sidecar.is_running, f"{self.name}'s sidecar listens for the hook")
+            wait_until(lambda: self.accepts_hook() or not self.sidecar.is_running, f"{self.name}'s sidecar listens for the hook")
         if hook and self.sidecar is not None and self.sidecar.is_running:
             done = subprocess.run([self.launcher, "leave"], env=self.env(), capture_output=True, text=True, timeout=60)
             assert done.returncode == 0, f"{self.name}: the preStop hook exited with {done.returncode}: {done.stdout}{done.stderr}"
