@@ -107,6 +107,14 @@ struct quorum_health member_health_without_stopping(const struct cluster_view *v
     return serving;
 }
 
+enum member_health member_health_unless_stopping(const struct member_signs *signs)
+{
+    struct member_signs serving = *signs;
+
+    serving.has_traffic &= !signs->has_closed_port;
+    return member_health_judge(&serving);
+}
+
 /* A voter answers heartbeats while it receives a snapshot or old entries, but it cannot help to commit a write. The
  * awaited index is fixed, because a distant voter always lacks the newest entries. */
 static void add_replication(struct traffic_sample *sample, const struct replication *replication)

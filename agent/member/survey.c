@@ -74,6 +74,7 @@ static void take_result(const struct survey *survey, const struct member_query *
     if (query->responded == TRI_NO && member->signs.response == RESPONSE_UNKNOWN)
         member->signs.response = RESPONSE_NONE;
     member->signs.is_unresponsive |= query->was_left_waiting && is_own_port(member, query->address);
+    member->signs.has_closed_port |= query->was_refused && is_own_port(member, query->address);
     if (query->responded != TRI_YES || !member_id_equals(status->member, member->id))
         return;
     member->address = query->address;

@@ -50,7 +50,7 @@ enum member_health published_member_health(const struct published_member *member
     struct member_signs signs = member->signs;
 
     signs.is_stalled = member->disk.state == DISK_STALLED;
-    return member_health_judge(&signs);
+    return member_health_unless_stopping(&signs);
 }
 
 void published_status_count_members(const struct published_status *published, size_t *out_voters, size_t *out_learners,

@@ -8,6 +8,7 @@ from bed.bed import unless_refused
 from bed.kube_api import KubeApi
 from bed.process import Process, wait_until
 from test_drain import accepts_membership_changes, names
+from test_health_verdict import members_seen_by, seen_by
 from test_jwt import jwt_flag, log_out  # noqa: F401 (log_out is a fixture)
 from test_leave_by_api import api, cluster  # noqa: F401 (api is a fixture)
 from test_orders import leader_of
@@ -78,3 +79,16 @@ def test_a_restart_waits_for_an_etcd_that_is_stopping(bed, secret, login):  # no
             wait_until(lambda: all(said(pod, "login-refused") for pod in pods), "the agents are refused", 90)
         with open_watch(bed, stopping, leader, f"--user=root:{client.ROOT_PASSWORD[0]}"):
             assert_held_while_stopping(kube, stopping, held, leader)
+
+
+@pytest.mark.one_version
+def test_the_status_does_not_count_an_etcd_that_is_stopping(bed):
+    pods = bed.set(3, leave="never")
+    for pod in pods:
+        pod.etcd_flags = ["--election-timeout=10000"]
+    leader, _, stopping = bed.grow(pods)
+    wait_until(lambda: [member["is_healthy"] for member in members_seen_by(leader)] == [True] * 3, "all members are healthy", every=1)
+    with open_watch(bed, stopping, leader):
+        stopping.etcd.signal(signal.SIGTERM)
+        wait_until(lambda: seen_by(leader, stopping)["is_healthy"] is False, "the third member is unhealthy", 60, 1)
+        assert stopping.etcd.is_running, "it counted as healthy until it exited"

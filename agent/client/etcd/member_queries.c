@@ -132,6 +132,7 @@ static void take_status(struct round *round, struct http_batch *batch, size_t in
                                     : REFUSAL_UNKNOWN;
 
     query->was_left_waiting = was_left_waiting(reply) || refusal == REFUSAL_TIMED_OUT;
+    query->was_refused = reply->was_refused;
     if (is_first && kind == REQUEST_OWN_METRICS && (reply->speaks_http2 || reply->was_hung_up)) {
         send_request(round, batch, index, REQUEST_STATUS);
     } else if (reply->outcome != HTTP_ANSWERED) {

@@ -24,6 +24,7 @@ struct member_signs {
     bool has_traffic; /* the leader keeps receiving from it; if the leader is unknown, our etcd is connected to it */
     /* Its own client port accepts connections, but leaves requests unanswered, as that of a starting etcd does. */
     bool is_unresponsive;
+    bool has_closed_port; /* its own client port refuses connections, as that of a stopping etcd does */
 };
 
 enum member_health {
@@ -60,6 +61,9 @@ bool member_is_stopping(const struct cluster_view *view, const struct member *me
 /* Returns the health by which a decision counts the voters that it relies on: no stopping member is healthy. */
 struct quorum_health member_health_without_stopping(const struct cluster_view *view,
                                                     const struct quorum_health *health);
+
+/* The same for the status and the metrics, from the signs of one member. */
+enum member_health member_health_unless_stopping(const struct member_signs *signs);
 
 /* Repeated reads of the leader's metrics and Raft status about one member. Begin with a zeroed one that is open. */
 struct traffic_sample {

@@ -93,6 +93,7 @@ struct member_query {
     struct replication replication;
     /* The port accepted the connection, and the status request timed out. The distance does not explain that. */
     bool was_left_waiting;
+    bool was_refused; /* the port refused the connection for the status request */
 };
 
 struct etcd_api {
