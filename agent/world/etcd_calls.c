@@ -62,7 +62,8 @@ static void move_leader(void *self, const char *address, struct member_id to, st
 
 static void propose_noop(void *self, const char *address, struct deadline deadline, struct etcd_answer *out)
 {
-    etcd_client_call(self, address, "/v3/maintenance/alarm", "{\"action\":\"GET\"}", REPLY_HEADER, deadline, out);
+    /* etcd 3.4 answers without a header. */
+    etcd_client_call(self, address, "/v3/maintenance/alarm", "{\"action\":\"GET\"}", REPLY_BARE, deadline, out);
 }
 
 const struct etcd_api etcd_calls = {

@@ -239,3 +239,16 @@ def test_a_removal_survives_a_crash_of_the_only_member(bed, api, by):
     pods[0].start_etcd()
 
     assert_eventually(lambda: call(pods[0].client, "/v3/kv/put", {"key": "YQ=="}), "the only member accepts a write", 40)
+
+
+@pytest.mark.every_version
+def test_an_idle_cluster_gets_no_further_entry_after_a_removal(bed):
+    staying, leaving = bed.grow(bed.set(2))
+    leaving.stop()
+    wait_until(lambda: leaving.peer not in (staying.data / "usher.json").read_text(), "the remaining agent has seen the removal")
+
+    def is_idle():
+        index = staying.status()["raftIndex"]
+        time.sleep(12)  # two retries
+        return staying.status()["raftIndex"] == index
+    assert_eventually(is_idle, "the Raft log stops growing", 30)
