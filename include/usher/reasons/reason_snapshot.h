@@ -74,8 +74,11 @@
       "this member's agent is unreachable, and its volume may have newer data",                                        \
       "start its pod or machine, including the agent. If its volume is permanently lost, add --gone=MEMBER to "        \
       "continue without it (separate several with commas)")                                                            \
-    X(973, RESCUE_NOTHING_LEFT, "rescue-nothing-left", "Orders", "no reachable agent reports a volume with data",      \
-      "start the pods or machines that still have data, wait 10 s, and run the command again. Only if no volume is "   \
+    X(973, RESCUE_NOTHING_LEFT, "rescue-nothing-left", "Orders",                                                       \
+      "no reachable agent reports a volume with data of this cluster",                                                 \
+      "start the pods or machines that still have data, wait 10 s, and run the command again. Pods that report "       \
+      "foreign-cluster or forgotten-cluster still have their data "                                                    \
+      "(docs/disaster-recovery.md#volumes-of-two-clusters-in-one-statefulset). Only if no volume is "                  \
       "left, restore the last snapshot (docs/restore.md)")                                                             \
     X(974, RESCUE_UNREAD, "rescue-unread", "Orders",                                                                   \
       "this member's agent responds, but does not report how recent its data is",                                      \
