@@ -45,6 +45,11 @@ bool service_name_equals(struct service_name a, struct service_name b)
     return labels_equal(a.service, b.service) && labels_equal(a.pod_namespace, b.pod_namespace);
 }
 
+bool service_name_namespace_differs(struct service_name a, struct service_name b)
+{
+    return a.pod_namespace.length > 0 && b.pod_namespace.length > 0 && !labels_equal(a.pod_namespace, b.pod_namespace);
+}
+
 /* The chart's name for it, which peer URLs for other sites do not contain. */
 static bool is_named_after_set(struct url_span service, const char *pod_name)
 {

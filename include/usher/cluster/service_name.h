@@ -19,3 +19,5 @@ bool service_name_is_ours(const struct join_settings *settings, const char *pod_
                           bool is_only_entry);
 /* True if both names have a namespace, and name the same Service in it. */
 bool service_name_equals(struct service_name a, struct service_name b);
+/* True if both names have a namespace, and it is not the same. */
+bool service_name_namespace_differs(struct service_name a, struct service_name b);

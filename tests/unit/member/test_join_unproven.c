@@ -29,6 +29,12 @@ static void adoption_with_other_names(struct bench *b)
     for (size_t i = 0; i < b->view.list.count; i++)
         bench_set(b->view.list.members[i].name, NAME_BYTES, "default");
 }
+static void ready_pod_and_other_namespace(struct bench *b)
+{
+    adoption_with_other_names(b);
+    other_namespace(b);
+    bench_set(b->view.list.members[2].name, NAME_BYTES, "pod-3");
+}
 static void api_is_down(struct bench *b) { new_release(b), b->facts.set.answer = API_UNKNOWN; }
 static void no_api(struct bench *b) { api_is_down(b), b->facts.has_api = false; }
 static void is_expected(struct bench *b) { new_release(b), b->facts.settings.expected_cluster = b->view.cluster; }
@@ -44,6 +50,7 @@ static const struct join_case cases[] = {
     CASE(other_service, WAIT, CLUSTER_UNPROVEN, 0, 0xc1, ""),
     CASE(no_namespace, WAIT, CLUSTER_UNPROVEN, 0, 0xc1, ""),
     CASE(adoption_with_other_names, WAIT, CLUSTER_UNPROVEN, 0, 0xc1, ""),
+    CASE(ready_pod_and_other_namespace, WAIT, CLUSTER_UNPROVEN, 0, 0xc1, ""),
     CASE(api_is_down, WAIT, CLUSTER_UNPROVEN, 0, 0xc1, ""),
     CASE(source_is_down, WAIT, CLUSTER_UNPROVEN, 0, 0xc1, ""),
     CASE(database_without_wal, WAIT, CLUSTER_UNPROVEN, 0, 0xc1, ""),

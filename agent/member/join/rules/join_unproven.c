@@ -29,6 +29,16 @@ static bool is_in_our_service(const struct join_facts *facts, const struct membe
     return false;
 }
 
+static bool is_in_other_namespace(const struct join_facts *facts, const struct member *member)
+{
+    struct service_name ours = service_name_of_pod_url(facts->settings.peer_urls.url[0]);
+
+    for (size_t i = 0; i < member->peer_urls.count; i++)
+        if (service_name_namespace_differs(ours, service_name_of_pod_url(member->peer_urls.url[i])))
+            return true;
+    return false;
+}
+
 /* Compares etcd's --name too, which may have a prefix for the site. */
 static bool is_named_like_our_pods(const struct join_facts *facts, const struct member *member)
 {
@@ -52,7 +62,9 @@ static bool lists_one_of_our_pods(const struct join_facts *facts)
 {
     for (size_t i = 0; i < facts->view->list.count; i++) {
         const struct member *member = &facts->view->list.members[i];
-        if (is_in_our_service(facts, member) || (is_named_like_our_pods(facts, member) && our_pods_may_serve(facts)))
+        if (is_in_our_service(facts, member))
+            return true;
+        if (is_named_like_our_pods(facts, member) && !is_in_other_namespace(facts, member) && our_pods_may_serve(facts))
             return true;
     }
     return false;
