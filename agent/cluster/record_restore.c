@@ -87,6 +87,12 @@ bool set_record_restore_stops(const struct set_record *record, const char *slot)
            (phase == RESTORE_PHASE_TRYING && strcmp(record->restore.slot, slot) == 0);
 }
 
+bool set_record_restore_stops_running(const struct set_record *record, const char *slot, struct cluster_id cluster)
+{
+    return set_record_restore_stops(record, slot) &&
+           (!cluster_id_differs(cluster, record->restore.replaces) || set_record_replaced(record, cluster));
+}
+
 int64_t set_record_restore_patience_ms(const struct set_record *record, int64_t election_timeout_ms)
 {
     const struct restore_request *request = &record->restore;

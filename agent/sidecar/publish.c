@@ -6,16 +6,11 @@
 #include "usher/member/survey.h"
 #include "usher/member/tasks/rules/record_verdict.h"
 
-static bool is_stopping_for_restore(const struct sidecar *sidecar)
-{
-    return set_record_restore_stops(&sidecar->usher.record, sidecar->usher.settings->join.slot_name);
-}
-
 static enum reason held_for(const struct sidecar *sidecar)
 {
     return health_held_for(&(struct hold_facts){
         .is_replaced = set_record_replaced(&sidecar->usher.record, sidecar->iteration.cluster),
-        .is_stopping_for_restore = is_stopping_for_restore(sidecar),
+        .is_stopping_for_restore = iteration_stops_for_restore(&sidecar->iteration),
         .peer_url_problem = sidecar->report.peer_url_problem,
         .access = sidecar->iteration.access,
         .may_have_inherited_alarms = sidecar->report.may_have_inherited_alarms,

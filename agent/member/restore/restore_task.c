@@ -179,7 +179,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         return;
     refresh_record(memory, iteration, now_ms);
     restore_withdraw_if_overdue(iteration->usher);
-    is_stopping = set_record_restore_stops(record, iteration->usher->settings->join.slot_name);
+    is_stopping = iteration_stops_for_restore(iteration);
     is_superseded = set_record_has_superseded(record, iteration->usher->settings->join.slot_name,
                                               iteration->usher->state_file.nonce, iteration->cluster);
     if (is_stopping || is_superseded ? hold_etcd(iteration)

@@ -50,12 +50,16 @@ bool iteration_may_remove_scaled_down(const struct iteration *iteration)
            cluster_id_equals(usher->view.cluster, iteration->cluster);
 }
 
-bool iteration_forbids_etcd(const struct iteration *iteration)
+bool iteration_stops_for_restore(const struct iteration *iteration)
 {
     const struct usher *usher = iteration->usher;
 
-    return iteration->plan == PLAN_REFUSED || iteration->plan == PLAN_REMOVED ||
-           set_record_restore_stops(&usher->record, usher->settings->join.slot_name);
+    return set_record_restore_stops_running(&usher->record, usher->settings->join.slot_name, iteration->cluster);
+}
+
+bool iteration_forbids_etcd(const struct iteration *iteration)
+{
+    return iteration->plan == PLAN_REFUSED || iteration->plan == PLAN_REMOVED || iteration_stops_for_restore(iteration);
 }
 
 bool iteration_is_leader(const struct iteration *iteration)

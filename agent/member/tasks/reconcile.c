@@ -305,7 +305,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         handle_removal(iteration);
     settle_removal(memory, iteration, is_fresh);
     is_replaced = hold_if_replaced(memory, iteration);
-    if (!iteration_is_listed(iteration) || set_record_restore_stops(&usher->record, usher->settings->join.slot_name) ||
+    if (!iteration_is_listed(iteration) || iteration_stops_for_restore(iteration) ||
         set_record_has_superseded(&usher->record, usher->settings->join.slot_name, usher->state_file.nonce,
                                   iteration->cluster))
         return;

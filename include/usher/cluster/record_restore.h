@@ -25,6 +25,9 @@ bool set_record_is_restoring(const struct set_record *record);
 bool set_record_restore_is_pending(const struct set_record *record);
 /* True if a pending request needs the etcd of this slot to be down. */
 bool set_record_restore_stops(const struct set_record *record, const char *slot);
+/* The same for an etcd that runs as a member of `cluster` (0 = unknown). An old copy of the record may have a request
+ * that was completed long ago, which must not stop the cluster that it created. */
+bool set_record_restore_stops_running(const struct set_record *record, const char *slot, struct cluster_id cluster);
 /* How long a pending request may go without progress (a new phase, or a confirmed stop) before any agent withdraws it.
  * 0 if its bootstrap member has left, and INT64_MAX if no request is pending or it waits for another site.
  * `election_timeout_ms` is that of the local etcd; 0 = unknown. */

@@ -59,6 +59,10 @@ static void only_the_bootstrap_member_stops_for_the_trial(void **state)
     assert_string_equal(restore_phase_name(set_record_restore_phase(record)), "trying");
     assert_true(set_record_is_restoring(record) && set_record_restore_is_pending(record));
     assert_true(set_record_restore_stops(record, "pod-1") && !set_record_restore_stops(record, "pod-0"));
+    assert_true(set_record_restore_stops_running(record, "pod-1", record->cluster));
+    assert_true(set_record_restore_stops_running(record, "pod-1", (struct cluster_id){0}));
+    assert_false(set_record_restore_stops_running(record, "pod-1", (struct cluster_id){record->cluster.value + 1}));
+    assert_false(set_record_restore_stops_running(record, "pod-0", record->cluster));
     assert_false(set_record_note_stopped(record, "pod-0", 70) || set_record_begin_restore(record, SCENE_BUMP));
     assert_false(set_record_note_revision(record, 100 * SCENE_BUMP, SCENE_BUMP));
     assert_true(set_record_note_stopped(record, "pod-1", SCENE_REVISION + SCENE_BUMP / 2));

@@ -112,6 +112,8 @@ bool iteration_is_serving_voter(const struct iteration *iteration);
 /* Returns true if this agent is in a position to remove the scaled-down members of its set: it has the Kubernetes API,
  * its member is a serving voter, the set record names its cluster, and it is not about to exit. */
 bool iteration_may_remove_scaled_down(const struct iteration *iteration);
+/* Returns true if a pending restore request needs our etcd to be down. */
+bool iteration_stops_for_restore(const struct iteration *iteration);
 /* Returns true if the start plan, or a restore request, forbids our etcd to run. */
 bool iteration_forbids_etcd(const struct iteration *iteration);
 /* Returns true if our etcd reports itself as the leader. */

@@ -1,0 +1,32 @@
+"""A copy of the set record from before the end of a restore is applied again, as by a backup tool for Kubernetes objects."""
+import time
+
+import pytest
+from bed.process import wait_until
+from bed.restore import COMPLETE, deploy_fixture, log_of, put, save_snapshot  # noqa: F401 (a fixture)
+
+pytestmark = [pytest.mark.slow, pytest.mark.one_version]
+
+
+def restore_and_apply_copy(west):
+    copy = {}
+    west.api.when_request_is("pending", lambda: copy.update(west.record))
+    assert west.kubectl.usher("restore", "--from", save_snapshot(west, "snapshot.db"), "--yes").outcome == COMPLETE
+    west.wait_ready()
+    etcds = [pod.etcd for pod in west.pods]
+    west.api.write_record(copy)
+    return etcds
+
+
+def test_an_old_restore_request_stops_no_etcd(bed, deploy):
+    west = deploy(bed.set(2)).start()
+    etcds = restore_and_apply_copy(west)
+    for pod in west.pods:
+        pod.sidecar.kill()
+        pod.sidecar = None  # the kubelet starts another, which reads the record at once
+    wait_until(lambda: all(log_of(pod, "other-cluster-recorded") for pod in west.pods) or not all(etcd.is_running for etcd in etcds),
+               "both agents have read the record")
+    time.sleep(10)
+    assert all(etcd.is_running for etcd in etcds)
+    west.wait_ready()
+    put(west.pods[0], "later")
