@@ -4,11 +4,12 @@ import shutil
 import time
 
 import pytest
-from bed import Writer
+from bed import Writer, call, client
 from bed.client import read_keys
 from bed.process import unless_refused, wait_until
 from bed.restore import COMPLETE, Cluster, assert_replaced, deploy_fixture, log_of, put, put_on_disk  # noqa: F401 (a fixture)
 from bed.waits import assert_writes_continue, leader_of
+from test_tls_and_auth import enable_auth, secret  # noqa: F401 (a fixture)
 
 REASON = "cluster-is-older"
 NEWER_WRITES = 60
@@ -214,3 +215,31 @@ def test_a_member_that_is_ahead_of_a_lagging_one_gets_no_mark(bed):
         leader.start_and_wait()
         assert not mark_of(leader)
     bed.check(pods, writer)
+
+
+@pytest.mark.slow
+@pytest.mark.every_version
+def test_a_refused_login_neither_hides_a_rollback_nor_counts_as_one(bed, secret, monkeypatch):  # noqa: F811
+    monkeypatch.setattr(client, "ROOT_PASSWORD", ["secret"])
+    *old, newest = pods = bed.grow(bed.set(3, leave="asked", user="root", password_file=secret))
+    enable_auth(pods[0])
+    put_on_disk(pods, "older")
+    kill(pods)
+    back_up(old)
+    client.HEADERS.clear()  # a token does not survive the restart
+    start(pods)
+    write_newer_data(pods)
+    newest.kill()
+    newest.flags["password-file"] = bed.folder / "other-password"
+    newest.flags["password-file"].write_text("other")
+    newest.start()
+    wait_until(lambda: unless_refused(lambda: call(newest.client, "/v3/kv/range", {"key": "YQ=="})), "the member serves")
+    assert not mark_of(newest)
+
+    kill(pods)
+    put_back(old)
+    client.HEADERS_OF.clear()
+    start(old)
+    assert_a_new_pod_waits(newest)
+    overtake(old[0])
+    assert_a_new_pod_waits(newest)

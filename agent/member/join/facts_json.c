@@ -180,6 +180,7 @@ static const struct field root_fields[] = {
     {"remains-hold-keys", FIELD_ENUM, AT(join_facts, remains_hold_keys), .names = tri_names},
     {"has-api", FIELD_BOOL, AT(join_facts, has_api)},
     {"set-was-ready", FIELD_BOOL, AT(join_facts, set_was_ready)},
+    {"older-copies-list-us", FIELD_BOOL, AT(join_facts, rollback.lists_member)},
     {"our-id-heard", FIELD_BOOL, AT(join_facts, our_id_has_traffic)},
     {.key = "set-missing"},
     {"set", FIELD_OBJECT, AT(join_facts, set), .fields = set_fields},

@@ -336,7 +336,10 @@ void observe_join(struct usher *usher)
     fill_volume_facts(usher); /* forgotten clusters are known now */
     observe_restore_request(usher);
     observe_cluster(usher, poll_deadline(usher));
-    facts->rollback = observe_rollback(usher, facts->wal.cluster, facts->wal.member, facts->database.applied_index);
+    if (usher->view.live == LIVE_REACHABLE)
+        facts->rollback = observe_rollback(usher, facts->wal.cluster, facts->wal.member, facts->database.applied_index);
+    else
+        facts->rollback = observe_rollback_without_login(usher);
     facts->has_own_list = false;
     observe_here(usher);
     observe_restored_cluster(usher);

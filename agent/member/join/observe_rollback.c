@@ -1,5 +1,6 @@
 /* Proves that the cluster runs on older data than ours. A poll cannot: it requests a member's status together with its
  * linearizable read, so a member that only lags reports a low index too. */
+#include "member/join/rules/rollback_proof.h"
 #include "usher/member/join/observe.h"
 
 /* Updates the commit index of the endpoints that have served the poll's read. Returns false if none reports it. */
@@ -45,4 +46,29 @@ struct rollback observe_rollback(struct usher *usher, struct cluster_id cluster,
     if (!read_indexes_again(usher) || !cluster_view_is_older(view, applied_index))
         return (struct rollback){0};
     return (struct rollback){cluster, member, member_list_find(&view->list, member) != NULL};
+}
+
+struct rollback observe_rollback_without_login(const struct usher *usher)
+{
+    const struct join_facts *facts = &usher->facts;
+    struct member_query queries[MEMBERS_MAX] = {0};
+    struct reported_index indexes[MEMBERS_MAX] = {0};
+    size_t count = 0;
+
+    for (size_t i = 0; i < usher->view.endpoint_count && count < MEMBERS_MAX; i++)
+        if (usher->view.endpoints[i].has_quorum)
+            queries[count++] =
+                (struct member_query){.address = usher->view.endpoints[i].address, .source = STATUS_FROM_METRICS};
+    if (count == 0 || facts->wal.state != WAL_IDS)
+        return (struct rollback){0};
+    usher->world->etcd.ask(usher->world->self, queries, count, deadline_in_ms(HEALTH_POLL_MS));
+    for (size_t i = 0; i < count; i++) {
+        const struct etcd_status *status = &queries[i].status;
+        if (queries[i].responded == TRI_YES && queries[i].sees_leader)
+            indexes[i] = (struct reported_index){status->member, status->raft_index, status->raft_applied_index};
+    }
+    if (!rollback_is_proven(&facts->database, indexes, count))
+        return (struct rollback){0};
+    /* Their member list cannot be read, so they may replicate to us. */
+    return (struct rollback){facts->wal.cluster, facts->wal.member, true};
 }

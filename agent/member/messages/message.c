@@ -549,11 +549,12 @@ static void add_what_to_do(struct bounded_text *text, const struct join_facts *f
 {
     bool is_access_denied =
         decision->action != JOIN_HOLD_REMOVED && facts->view != NULL && facts->view->access != REASON_UNKNOWN;
+    /* Any other wait may end once the agent has access. */
+    bool needs_own_remedy = decision->action == JOIN_REFUSE || decision->reason == REASON_CLUSTER_IS_OLDER;
 
     if (is_access_denied)
-        bounded_text_printf(text, "%s%s", reason_remedy(facts->view->access),
-                            decision->action == JOIN_REFUSE ? ". Also: " : "");
-    if (!is_access_denied || decision->action == JOIN_REFUSE) { /* a wait needs no further advice */
+        bounded_text_printf(text, "%s%s", reason_remedy(facts->view->access), needs_own_remedy ? ". Also: " : "");
+    if (!is_access_denied || needs_own_remedy) {
         add_remedy(text, facts, decision, details);
         add_pod_order_note(text, facts, decision);
     }

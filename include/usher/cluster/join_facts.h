@@ -170,7 +170,7 @@ struct join_facts {
     enum data_dir_state data_dir_state; /* G3 */
     struct wal_facts wal;
     struct database_facts database; /* WAL_IDS */
-    struct rollback rollback;       /* as proven by this observation; decisions use the mark in `volume` */
+    struct rollback rollback;       /* as proven by this observation; `volume` has the stored mark */
     enum wal_compat log;            /* WAL_IDS, for an etcd of 3.6 or newer */
     enum tri has_v2_keys; /* the members have v2 keys; queried only before etcd 3.6 or later is added to 3.5 members */
     struct volume_facts volume;

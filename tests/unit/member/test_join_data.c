@@ -162,6 +162,7 @@ static void overtaken_and_unlisted(struct bench *b) { removed(b), rollback_mark(
 static void old_copies_are_down(struct bench *b) { data_unreachable(b), rollback_mark(b, true); }
 static void old_copies_are_down_permit(struct bench *b) { old_copies_are_down(b), bench_permit(b, "start=a0"); }
 static void old_copies_without_us_are_down(struct bench *b) { data_unreachable(b), rollback_mark(b, false); }
+static void old_copies_refuse_us(struct bench *b) { data_unreachable(b), b->facts.rollback.lists_member = true; }
 static void listed_by_the_newer_members(struct bench *b) { data(b), rollback_mark(b, false); }
 static void rollback_of_another_member(struct bench *b) { overtaken(b), b->facts.volume.rollback.member.value++; }
 static void rollback_of_another_cluster(struct bench *b) { overtaken(b), b->facts.volume.rollback.cluster.value++; }
@@ -207,6 +208,7 @@ static const struct join_case cases[] = {
     CASE(old_copies_are_down_permit, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(old_copies_without_us_are_down, START, START_UNSEEN, 0xa0, 0xc1, ""),
     CASE(listed_by_the_newer_members, START, START_LISTED, 0xa0, 0xc1, ""),
+    CASE(old_copies_refuse_us, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(rollback_of_another_member, START, START_LISTED, 0xa0, 0xc1, ""),
     CASE(rollback_of_another_cluster, START, START_LISTED, 0xa0, 0xc1, ""),
     CASE(missing_without_any_index, WAIT, FACTS_INCOMPLETE, 0xa0, 0xc1, ""),

@@ -58,7 +58,7 @@ static struct join_decision start_without_list(const struct join_facts *facts)
     if (join_copy_responds(facts))
         return join_about_data(facts, join_refuse(REASON_COPY_LIVES));
     /* No permit ends this wait: stopped copies look like an outage, and would replicate to us when they return. */
-    if (old_copies_list_us(facts))
+    if (old_copies_list_us(facts) || facts->rollback.lists_member)
         return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     if (record_knows_more(facts) && !facts->is_start_permitted)
         return join_about_data(facts, join_wait(REASON_OLDER_THAN_RECORD, JOIN_AGAIN_MS));

@@ -79,6 +79,8 @@ void observe_cluster(struct usher *usher, struct deadline deadline);
  * HEALTH_POLL_MS, and updates the view's indexes. That entry must have been applied before the poll began. */
 struct rollback observe_rollback(struct usher *usher, struct cluster_id cluster, struct member_id member,
                                  uint64_t applied_index);
+/* The same for the data in usher->facts, if the poll has no member list because a quorum has rejected our login. */
+struct rollback observe_rollback_without_login(const struct usher *usher);
 
 /* Add addresses to a poll request. The first function adds one, unless it is empty or a duplicate. The second adds
  * --endpoints, and the last seen client URLs from usher.json and the set record. */

@@ -1,0 +1,24 @@
+#include "rollback_proof.h"
+
+#include "usher/cluster/quorum.h"
+
+static bool has_reported(struct member_id member, const struct reported_index *reports, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (member_id_equals(reports[i].member, member) && reports[i].committed != 0)
+            return true;
+    return false;
+}
+
+bool rollback_is_proven(const struct database_facts *ours, const struct reported_index *reports, size_t count)
+{
+    size_t older = 0;
+
+    /* etcd updates the gauge of the commit index only after a WAL write, so that of the applied index can be ahead. */
+    for (size_t i = 0; i < count; i++)
+        if (reports[i].committed >= ours->applied_index || reports[i].applied >= ours->applied_index)
+            return false;
+    for (size_t i = 0; i < ours->member_count; i++)
+        older += has_reported(ours->known[i], reports, count) ? 1 : 0;
+    return older > 0 && older >= quorum_size(ours->member_count);
+}
