@@ -8,9 +8,9 @@ from bed.restore import COMPLETE, deploy_fixture, log_of, put, save_snapshot  # 
 pytestmark = [pytest.mark.slow, pytest.mark.one_version]
 
 
-def restore_and_apply_copy(west):
+def restore_and_apply_copy(west, state):
     copy = {}
-    west.api.when_request_is("pending", lambda: copy.update(west.record))
+    west.api.when_request_is(state, lambda: copy.update(west.record))
     assert west.kubectl.usher("restore", "--from", save_snapshot(west, "snapshot.db"), "--yes").outcome == COMPLETE
     west.wait_ready()
     etcds = [pod.etcd for pod in west.pods]
@@ -18,9 +18,10 @@ def restore_and_apply_copy(west):
     return etcds
 
 
-def test_an_old_restore_request_stops_no_etcd(bed, deploy):
+@pytest.mark.parametrize("state", [pytest.param("none", id="trying"), "pending"])
+def test_an_old_restore_request_stops_no_etcd(bed, deploy, state):
     west = deploy(bed.set(2)).start()
-    etcds = restore_and_apply_copy(west)
+    etcds = restore_and_apply_copy(west, state)
     for pod in west.pods:
         pod.sidecar.kill()
         pod.sidecar = None  # the kubelet starts another, which reads the record at once
