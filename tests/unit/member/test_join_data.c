@@ -127,6 +127,11 @@ static void another_cluster_at_our_entry(struct bench *b)
 {
     volumes_swapped_with_the_last(b), b->view.endpoints[2].cluster.value = BENCH_OTHER_CLUSTER;
 }
+static void learner_with_a_url_that_resolves_here(struct bench *b)
+{
+    url_changed_learner(b);
+    b->facts.here.ids[b->facts.here.count++] = b->facts.wal.member;
+}
 static void learner_with_unknown_urls(struct bench *b)
 {
     url_changed_learner(b), b->facts.settings.peer_urls.count = 0;
@@ -229,6 +234,7 @@ static const struct join_case cases[] = {
     CASE(left_mark_of_another_cluster, START, START_UNSEEN, 0xa0, 0xc1, ""),
     CASE(volumes_swapped_with_the_last, START, START_LISTED, 0xa0, 0xc1, "start=a0"),
     CASE(another_cluster_at_our_entry, REFUSE, ENTRY_ELSEWHERE, 0xa0, 0xc1, ""),
+    CASE(learner_with_a_url_that_resolves_here, REMOVE, LEARNER_URLS_CHANGED, 0xa0, 0xc1, ""),
     CASE(learner_with_unknown_urls, START, START_LISTED, 0xa0, 0xc1, ""),
     CASE(last_member_has_our_url, REFUSE, URL_HELD_BY_OTHER, 0xb0, 0xc1, ""),
     CASE(older_copy_and_three_voters, REMOVE, OLDER_THAN_CLUSTER, 0xa0, 0xc1, ""),

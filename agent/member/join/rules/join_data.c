@@ -148,8 +148,10 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
         if (!member_id_equals(list->members[i].id, ours->id) && holds_our_url(facts, &list->members[i]))
             return join_about(join_refuse(REASON_URL_HELD_BY_OTHER), list->members[i].id, facts->wal.cluster);
     /* A voter updates its own entry once its new address accepts connections (url_decision.h). etcd's member update
-     * drops the learner flag (fixed only in 3.5.31 and 3.6.12), so a learner is removed and rejoins. */
-    if (is_elsewhere && ours->is_learner)
+     * drops the learner flag (fixed only in 3.5.31 and 3.6.12), so a learner is removed and rejoins. That its
+     * listed URL resolves to us is not enough, because the voters may be unable to resolve it. */
+    if (ours->is_learner && facts->settings.peer_urls.count > 0 &&
+        !url_list_overlaps(&ours->peer_urls, &facts->settings.peer_urls))
         return join_about_data(facts, join_act(JOIN_REMOVE, REASON_LEARNER_URLS_CHANGED));
     /* The others have a quorum without us, and this data knows none of them. */
     if (join_would_lead_alone(facts) && member_list_voter_count(list) > 2)
