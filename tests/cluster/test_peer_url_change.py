@@ -34,6 +34,19 @@ def test_names_that_only_their_own_pods_resolve_are_not_registered(bed, pods):
     bed.check(pods)
 
 
+@pytest.mark.one_version
+def test_a_pod_ip_does_not_replace_a_name(bed, hosts):
+    first, second = pods = hosts.as_in_kubernetes(bed.set(2))
+    cluster = hosts.stateful_set(pods).start()
+    registered = listed(bed, first)
+    cluster.lose_nodes(second)
+    second.peer = f"http://{second.ip}:2380"
+    cluster.return_nodes(second)
+    await_refusal(second, "url-keeps-name")
+    cluster.wait_ready()
+    assert listed(bed, first) == registered
+
+
 def test_a_registered_name_that_is_not_in_dns_yet_is_kept(bed, hosts, pods):
     """For the other pods, a search domain leads the new name to an open peer port."""
     pod = pods[2]

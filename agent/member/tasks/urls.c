@@ -47,7 +47,7 @@ static void describe_urls(const struct iteration *iteration, enum reason reason,
     describe_reason(out, reason);
     add_urls(out, "registered: ", former);
     add_urls(out, "; configured: ", &iteration->usher->settings->join.peer_urls);
-    if (reason == REASON_URL_WAITS)
+    if (reason == REASON_URL_WAITS || reason == REASON_URL_KEEPS_NAME)
         message_seen(out, "; member ID: %" PRIx64, iteration->id.value);
 }
 
@@ -152,6 +152,7 @@ static struct url_facts facts_of(const struct iteration *iteration)
     return (struct url_facts){.view = &iteration->usher->view,
                               .cluster = iteration->cluster,
                               .ours = iteration->id,
+                              .is_pod = iteration->usher->settings->in_kubernetes,
                               .peer_urls = &iteration->usher->settings->join.peer_urls};
 }
 
@@ -205,6 +206,8 @@ static void correct_entry(struct urls_memory *memory, const struct iteration *it
     decision = url_decide(&facts);
     if (decision.reason == REASON_URL_WAITS)
         request_witnesses(memory, iteration);
+    if (decision.reason == REASON_URL_KEEPS_NAME)
+        memory->again_at_ms = iteration_now_ms(iteration) + SLOW_AGAIN_MS;
     if (decision.action == URL_UPDATE)
         update(iteration, through, &former, decision.needs_other_spelling);
     else if (decision.action == URL_WAIT)

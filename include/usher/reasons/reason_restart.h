@@ -1,4 +1,4 @@
-/* 45x: delayed restarts, leadership after a restart, and changed peer URLs. Columns as in reason.h. */
+/* 45x, 46x: delayed restarts, leadership after a restart, and changed peer URLs. Columns as in reason.h. */
 #pragma once
 
 #define USHER_REASONS_RESTART(X)                                                                                       \
@@ -28,4 +28,9 @@
       "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time. "  \
       "If the previous addresses are gone for good, run `kubectl usher rescue`, or `etcd-usher rescue` on machines")   \
     X(459, LEAD_COMES_BACK, "lead-comes-back", "Who leads",                                                            \
-      "the leader is at another site: transferring the leadership here (--leader-side=ours)", NO_REMEDY)
+      "the leader is at another site: transferring the leadership here (--leader-side=ours)", NO_REMEDY)               \
+    X(460, URL_KEEPS_NAME, "url-keeps-name", "J3",                                                                     \
+      "keeping this member's registered DNS name: a pod's IP address may change",                                      \
+      "set --peer-url to the registered URL. Members that are registered by pod IP lose the quorum if their pods are " \
+      "recreated together. To use the address anyway, connect to it from each member, and run `etcdctl member "        \
+      "update`")

@@ -117,6 +117,10 @@ static void address_is_firewalled(struct fixture *b) { address_is_lost(b), both_
 static void alone_with_domain(struct fixture *b) { alone(b), set_url(&b->peer_urls, 0, "http://new-0.test:2380"); }
 static void alone_to_localhost(struct fixture *b) { alone(b), set_url(&b->peer_urls, 0, "http://127.0.0.1:2380"); }
 static void alone_from_localhost(struct fixture *b) { from_localhost(b), alone(b); }
+static void to_address(struct fixture *b) { confirmed_by_all(b), set_url(&b->peer_urls, 0, "http://10.0.0.2:2380"); }
+static void to_pod_ip(struct fixture *b) { to_address(b), b->facts.is_pod = true; }
+static void to_next_pod_ip(struct fixture *b) { address_is_lost(b), to_pod_ip(b); }
+static void to_pod_name(struct fixture *b) { confirmed_by_all(b), b->facts.is_pod = true; }
 
 static const struct row {
     const char *name;
@@ -161,6 +165,10 @@ static const struct row {
     {"no peer can use an IPv6 loopback address", from_ipv6_loopback, URL_UPDATE, REASON_URL_CORRECTED},
     {"TLS on the same port: the former URL only seems to work", to_tls_one_down, URL_UPDATE, REASON_URL_CORRECTED},
     {"the only other voter has reached it", both_work_of_two, URL_UPDATE, REASON_URL_CORRECTED},
+    {"from a name to a machine's address", to_address, URL_UPDATE, REASON_URL_CORRECTED},
+    {"from a name to a pod's address", to_pod_ip, URL_WAIT, REASON_URL_KEEPS_NAME},
+    {"from one pod address to the next", to_next_pod_ip, URL_UPDATE, REASON_URL_CORRECTED},
+    {"from one name of a pod to another", to_pod_name, URL_UPDATE, REASON_URL_CORRECTED},
     {"a lone member", alone_with_domain, URL_UPDATE, REASON_URL_CORRECTED},
     {"a lone member with a bare name", alone, URL_WAIT, REASON_URL_WAITS},
     {"a lone member that advertises localhost", alone_to_localhost, URL_WAIT, REASON_URL_WAITS},

@@ -160,6 +160,8 @@ struct url_decision url_decide(const struct url_facts *facts)
     for (size_t i = 0; i < facts->peer_urls->count; i++)
         if (facts->reach[i] != REACH_ACCEPTS || facts->is_rejected)
             return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_UNREACHABLE};
+    if (facts->is_pod && has_host_name(&ours->peer_urls) && !has_host_name(facts->peer_urls))
+        return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_KEEPS_NAME};
     if (!is_proven(facts, ours))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_WAITS};
     return (struct url_decision){

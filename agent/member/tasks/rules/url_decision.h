@@ -22,6 +22,7 @@ struct url_facts {
     enum reach former_reach[MEMBER_URLS_MAX]; /* of the URLs in the member list */
     struct url_holder holder;                 /* another member to which peer_urls resolve */
     struct quorum_health health;
+    bool is_pod;          /* its IP address may change whenever it is recreated */
     bool is_rejected;     /* one of peer_urls speaks another protocol, or has a certificate that a peer would reject */
     size_t witness_count; /* the other voters whose agents have reached us at peer_urls */
     bool is_disconnected; /* a voter's peer metrics show no connection to us, and none shows one */
