@@ -1,5 +1,6 @@
 /* `etcd-usher replace POD`: removes our pod's member. `kubectl usher replace` then deletes the pod, which rejoins. */
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "admin/rules/remove_member_decision.h"
@@ -7,6 +8,7 @@
 #include "usher/admin/entry_points.h"
 #include "usher/admin/maintenance_lock.h"
 #include "usher/member/join/observe.h"
+#include "usher/member/restore/restore.h"
 #include "usher/util/json_fields.h"
 
 enum { SET_READ_MS = 3000, FREE_SPACE_MS = 1000 };
@@ -14,7 +16,7 @@ enum { SET_READ_MS = 3000, FREE_SPACE_MS = 1000 };
 struct run {
     struct maintenance_lock lock;
     struct stateful_set_facts set;
-    bool keeps_volume;
+    bool keeps_volume, has_newer_data;
     int64_t free_bytes, quota_bytes;   /* as in struct replace_facts */
     struct member_id confirmed, found; /* `found` is the pod's member in the first list */
     const char *found_state;           /* NULL until that list and the set record were read */
@@ -64,6 +66,22 @@ static const char *state_of(const struct cluster_facts *facts, const struct memb
     return facts->health.is_healthy[member - facts->view->list.members] ? "voter" : "unhealthy";
 }
 
+/* Goes by the pod's name, because members that run on old copies may not list its member. */
+static bool observe_newer_data(struct admin_command *admin, struct usher_error *err)
+{
+    struct run *run = admin->state;
+    struct asked_volumes *asked = calloc(1, sizeof *asked);
+
+    if (asked == NULL)
+        return usher_error_set(err, "out of memory");
+    observe_volumes(&admin->usher, asked);
+    for (size_t i = 0; i < asked->count; i++)
+        if (strcmp(asked->volumes[i].slot, admin->settings->operands[0]) == 0)
+            run->has_newer_data |= asked->volumes[i].waits_for == REASON_CLUSTER_IS_OLDER;
+    free(asked);
+    return true;
+}
+
 /* Without --expect-plan, the target is the first member seen for the pod, never its successor. */
 static bool check(struct admin_command *admin, struct usher_error *err)
 {
@@ -80,7 +98,9 @@ static bool check(struct admin_command *admin, struct usher_error *err)
         usher_error_set(err, "--expect-plan: \"%.64s\" is neither a member ID nor \"none\"", expected);
         return usher_error_exit(err, USHER_EXIT_USAGE);
     }
-    return true;
+    if (member != NULL && admin->facts.health.is_healthy[member - admin->facts.view->list.members])
+        return true;
+    return observe_newer_data(admin, err);
 }
 
 static struct admin_decision decide(const struct admin_command *admin)
@@ -90,6 +110,7 @@ static struct admin_decision decide(const struct admin_command *admin)
                                         .pod = admin->settings->operands[0],
                                         .may_rejoin = admin->settings->join.rejoin != REJOIN_NEVER,
                                         .keeps_volume = run->keeps_volume,
+                                        .has_newer_data = run->has_newer_data,
                                         .has_wal_dir = admin->settings->wal_dir[0] != '\0',
                                         .free_bytes = run->free_bytes,
                                         .quota_bytes = run->quota_bytes,

@@ -85,6 +85,7 @@ static void take_member(struct round *round, size_t index, uint64_t newest, int6
     row->has_connections = has_agent && agent->has_connections;
     row->connections = agent->connections;
     row->learner = has_agent ? agent->learner : (struct learner_report){0};
+    row->has_newer_data = has_agent && agent->has_newer_data;
     row->snapshot_failed = has_agent && agent->snapshot_failed;
     if (has_agent) {
         row->disk = agent->disk;

@@ -148,6 +148,7 @@ static void merge_member(const struct published_member *polled, struct published
     row->has_connections = polled->has_connections;
     row->connections = polled->connections;
     row->learner = polled->learner;
+    row->has_newer_data = polled->has_newer_data;
     row->snapshot_failed = polled->snapshot_failed;
 }
 

@@ -175,6 +175,8 @@ static void put_reported(json_t **object, const struct published_status *publish
         member->is_learner ? learner_object(is_own ? &published->learner : &member->learner) : json_null());
     put(object, "snapshot_failed",
         json_boolean(is_own ? published->schedule.failure[0] != '\0' : member->snapshot_failed));
+    if (member->has_newer_data)
+        put(object, "has_newer_data", json_true());
     put(object, "reaches", reaches_object(published, member));
     put(object, "disk", disk_object(&member->disk));
     put(object, "node", text_or_null(member->node));

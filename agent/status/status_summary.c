@@ -404,6 +404,20 @@ static void print_disks(const struct display *display, const json_t *status, con
     }
 }
 
+static void print_newer_data(const struct display *display, const struct summary_sink *sink)
+{
+    for (size_t i = 0; i < display->count; i++) {
+        struct message message;
+        char name[CELL_BYTES];
+        if (!value_is_true(display->rows[i].member, "has_newer_data"))
+            continue;
+        display_name(display, i, name);
+        message_set(&message, "%s has newer data than the running members (cluster-is-older)", name);
+        message_next(&message, "keep its volume, and run `etcd-usher status` on that member to see the choices");
+        print_message(sink, "warning", TONE_BAD, message.text);
+    }
+}
+
 /* Other archives are deleted automatically, so they need no attention. */
 static void print_archives(const json_t *status, const struct summary_sink *sink)
 {
@@ -457,6 +471,7 @@ void display_summarize(const struct display *display, const json_t *status, cons
     display_summarize_nodes(display, status, sink);
     display_summarize_network(display, sink);
     print_disks(display, status, sink);
+    print_newer_data(display, sink);
     print_other_learners(display, status, sink);
     print_pod(display, status, next_is_printed, sink);
     print_clients(status, sink);

@@ -161,6 +161,21 @@ def test_a_rescue_does_not_choose_between_the_histories(bed, deploy):
 
 
 @pytest.mark.slow
+@pytest.mark.one_version
+def test_the_pod_with_newer_data_is_named_and_not_replaced(bed, deploy):
+    *old, newest = pods = bed.set(3)
+    cluster = deploy_two_histories(bed, deploy, pods)
+    wait_until(lambda: f"{newest.name} has newer data" in cluster.exec(old[0], "status", "--output=table").stdout.decode(), "the warning", every=2)
+
+    def assert_refused():
+        refused = cluster.exec(old[0], "replace", newest.name, "--new-volume", "--output=json")
+        assert (refused.returncode, json.loads(refused.stdout)["reason"]) == (3, REASON), refused.stderr
+    assert_refused()
+    bed.remove_member(old[0], int(wait_for_mark(newest), 16))
+    assert_refused()
+
+
+@pytest.mark.slow
 def test_a_restore_from_its_volume_keeps_the_newer_data(bed, deploy):
     *old, newest = pods = bed.set(3)
     cluster = deploy_two_histories(bed, deploy, pods)

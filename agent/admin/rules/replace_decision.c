@@ -179,6 +179,8 @@ static struct admin_decision next_step(const struct replace_facts *facts)
         return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_NOT_WANTED);
     if (!facts->may_rejoin)
         return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_NO_REJOIN);
+    if (facts->has_newer_data)
+        return admin_decided(ADMIN_REFUSE, REASON_CLUSTER_IS_OLDER);
     if (!has_record(cluster) || !is_identified(cluster, facts->pod))
         return admin_decided(ADMIN_REFUSE, REASON_REPLACEMENT_UNIDENTIFIED);
     if (member == NULL) {

@@ -13,6 +13,7 @@ struct replace_facts {
     bool may_rejoin;
     bool keeps_volume; /* the old data is archived on the volume that receives the new database */
     bool has_wal_dir;
+    bool has_newer_data;        /* the pod's agent reports that the cluster runs on older copies */
     int64_t free_bytes;         /* on that volume; -1 = unknown */
     int64_t quota_bytes;        /* of this StatefulSet's etcd; 0 = unknown */
     bool holds_lock;            /* the maintenance lock, taken before `cluster` was polled */

@@ -205,6 +205,8 @@ static void parse_report(const json_t *status, struct agent_report *out)
     parse_learner(json_object_get(status, "learner"), &out->learner);
     out->changes = parse_changes(status);
     out->origin = origin_read(json_object_get(json_object_get(status, "snapshots"), "origin"));
+    out->has_newer_data =
+        json_text_is(json_object_get(status, "waiting"), "reason", reason_name(REASON_CLUSTER_IS_OLDER));
     out->snapshot_failed = json_is_string(json_object_get(json_object_get(status, "snapshots"), "failure"));
     out->has_free_bytes = json_is_integer(free_bytes);
     out->free_bytes = json_integer_value(free_bytes);

@@ -86,6 +86,7 @@ struct agent_report {
     struct learner_report learner;
     struct shipping_report changes;
     struct cluster_origin origin; /* of `cluster` */
+    bool has_newer_data;          /* than the running members: it waits in cluster-is-older */
     bool snapshot_failed;         /* it failed to take the last snapshot that was due */
     char node[NAME_BYTES];        /* of its pod; "" = unknown */
     struct proxied_url proxied;   /* one of the URLs in the query, if its etcd would use a proxy for it */

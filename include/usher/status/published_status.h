@@ -66,6 +66,7 @@ struct published_member {
     uint64_t lag;                  /* entries that another member had applied, and this one had not */
     uint64_t connections;          /* from remote clients */
     struct learner_report learner; /* as reported by its own sidecar */
+    bool has_newer_data;           /* likewise: it waits in cluster-is-older */
     bool snapshot_failed;          /* likewise: it failed to take the last snapshot that was due */
     enum tri reaches[MEMBERS_MAX]; /* whether it reaches each member's peer URL, indexed like `members` */
 };
