@@ -186,7 +186,7 @@ $(BUILD)/cluster/%: $(BUILD)/tests/cluster/%.o $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
 
-$(BUILD)/cluster/clock_step.so $(BUILD)/cluster/heap_report.so $(BUILD)/cluster/job_fault.so: $(BUILD)/cluster/%.so: tests/cluster/%.c
+$(BUILD)/cluster/clock_step.so $(BUILD)/cluster/heap_report.so $(BUILD)/cluster/job_fault.so $(BUILD)/cluster/late_lookup.so: $(BUILD)/cluster/%.so: tests/cluster/%.c
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) -fPIC -shared -pthread $< -o $@

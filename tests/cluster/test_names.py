@@ -4,7 +4,7 @@ import time
 
 import pytest
 from bed import Writer, call
-from bed.bed import USHER, unless_refused
+from bed.bed import USHER, built_tool, unless_refused
 from bed.names import Names
 from bed.process import wait_until
 from bed.waits import leader_of
@@ -307,3 +307,17 @@ def test_machines_get_new_names(bed, names):
     assert [pod.member_id for pod in pods] == before
     wait_until(lambda: any(pods[2].peer in member["peerURLs"] for member in bed.members(pods[0])), "the other agents have reached the new URL")
     bed.check(pods)
+
+
+@pytest.mark.one_version
+def test_init_survives_a_lookup_that_ends_with_its_request(bed, names):
+    """Two requests go to one name. The second takes the first's result from the cache, and is refused while its own lookup still runs."""
+    first, second = named_set(bed, names, 2)
+    appear(first, names)
+    appear(second, names)
+    library = str(built_tool("late_lookup.so"))
+    for late_ms in range(0, 120, 3):
+        first.env_extra = {"LD_PRELOAD": library, "LATE_LOOKUP_MS": str(late_ms)}
+        first.new_life()
+        result = first.init()
+        assert result.returncode == 0, result.stderr

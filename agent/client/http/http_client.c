@@ -1,11 +1,11 @@
 #include "usher/client/http/http_client.h"
 
 #include <curl/curl.h>
-#include <openssl/crypto.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "transfer.h"
+#include "usher/client/http/curl_setup.h"
 
 enum { IDLE_CONNECTIONS_MAX = 32 };
 
@@ -39,9 +39,7 @@ bool http_client_new(int wake_fd, struct http_client **out_client, struct usher_
 {
     struct http_client *client = calloc(1, sizeof *client);
 
-    /* Skips OpenSSL's cleanup at exit, which is 5% of a short command's run time. Must precede any other use. */
-    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
-    if (client == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || !make_pool(client)) {
+    if (client == NULL || !curl_setup() || !make_pool(client)) {
         http_client_free(client);
         return usher_error_set(err, "cannot set up the HTTP client");
     }

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "backup/store/store_parts.h"
+#include "usher/client/http/curl_setup.h"
 #include "usher/util/utc_time.h"
 
 enum { POLL_MS = 200, CONNECT_MS = 30 * 1000, KEEPALIVE_S = 15, RESPONSE_TIMEOUT_FACTOR = 5 };
@@ -317,7 +318,7 @@ bool s3_call_begin(struct s3_call *call, const struct s3_access *access, const s
                              .last_progress_ms = monotonic_ms()};
     bounded_text_init(&call->reply, request->max_reply_bytes);
     call->multi = request->connections != NULL ? request->connections : curl_multi_init();
-    call->easy = curl_easy_init();
+    call->easy = curl_setup() ? curl_easy_init() : NULL;
     call->has_local_error = call->multi == NULL || call->easy == NULL || !set_transport_options(call) ||
                             !set_url_and_headers(call) || !set_method(call) ||
                             curl_multi_add_handle(call->multi, call->easy) != CURLM_OK;

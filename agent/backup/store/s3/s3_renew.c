@@ -7,6 +7,7 @@
 
 #include "backup/store/store_parts.h"
 #include "s3_call.h"
+#include "usher/client/http/curl_setup.h"
 #include "usher/net/url.h"
 #include "usher/util/typed_text.h"
 
@@ -165,7 +166,7 @@ static bool request(struct attempt *attempt, const char *method, const char *pat
                     struct usher_error *err)
 {
     struct curl_slist headers = {.data = attempt->header};
-    CURL *easy = curl_easy_init();
+    CURL *easy = curl_setup() ? curl_easy_init() : NULL;
     bool is_ready;
 
     snprintf(attempt->url, sizeof attempt->url, "%s%s", attempt->access->identity.url, path);
