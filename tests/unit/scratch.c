@@ -12,7 +12,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -154,4 +156,15 @@ void scratch_lay_member(const char *data_dir)
 
     scratch_write(scratch_path("%s/member/wal/0000000000000000-0000000000000000.wal", data_dir), wal, length);
     scratch_write(scratch_path("%s/member/snap/db", data_dir), "db", 2);
+}
+
+int scratch_open_socket(const char *directory, const char *name)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+
+    assert_true(fd >= 0);
+    snprintf(address.sun_path, sizeof address.sun_path, "%.80s/%.20s", directory, name);
+    assert_int_equal(bind(fd, (const struct sockaddr *)&address, sizeof address), 0);
+    return fd;
 }

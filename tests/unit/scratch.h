@@ -23,3 +23,5 @@ const char *scratch_only(const char *directory, const char *prefix);
 
 /* Writes the data of a member: the first bytes of a real WAL from etcd 3.7, and a placeholder database. */
 void scratch_lay_member(const char *data_dir);
+/* Binds a non-blocking datagram socket, as the launcher does for etcd. The caller closes it. */
+int scratch_open_socket(const char *directory, const char *name);

@@ -7,7 +7,7 @@
 #include "usher/member/tasks/task.h"
 #include "usher/util/text_file.h"
 
-enum { METRICS_MS = 2000, METRICS_EVERY_MS = 5000 };
+enum { METRICS_MS = 2000, PAUSED_AFTER_MS = 2 * METRICS_MS, METRICS_EVERY_MS = 5000 };
 
 struct hang_memory {
     struct hang_watch watch;
@@ -28,11 +28,15 @@ static enum tri times_out(struct hang_memory *memory, const struct iteration *it
 {
     const struct usher *usher = iteration->usher;
     struct member_query query = {.address = usher->settings->local_endpoint, .source = STATUS_FROM_METRICS};
+    int64_t asked_at_ms = iteration_now_ms(iteration);
 
     if (iteration->own.answered || !memory->watch.has_responded || port_accepts(iteration) == TRI_NO ||
         !iteration_is_due(iteration, &memory->metrics_at_ms, METRICS_EVERY_MS))
         return TRI_UNKNOWN;
     usher->world->etcd.ask(usher->world->self, &query, 1, deadline_in_ms(METRICS_MS));
+    /* If the agent was paused too, as with its machine, etcd may have had no time to respond. */
+    if (query.has_timed_out && iteration_now_ms(iteration) - asked_at_ms > PAUSED_AFTER_MS)
+        return TRI_UNKNOWN;
     return query.has_timed_out ? TRI_YES : TRI_NO;
 }
 

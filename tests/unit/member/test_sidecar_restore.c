@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -86,17 +85,6 @@ static void trial_serves(uint64_t revision, const char *version)
 }
 
 /* Stands for an etcd that the launcher has started. */
-static int open_socket(const char *name)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
-
-    assert_true(fd >= 0);
-    snprintf(address.sun_path, sizeof address.sun_path, "%.80s/%.20s", fake.settings.plan_dir, name);
-    assert_int_equal(bind(fd, (const struct sockaddr *)&address, sizeof address), 0);
-    return fd;
-}
-
 static enum plan_state plan_state(void)
 {
     enum plan_state state = PLAN_UNKNOWN;
@@ -120,7 +108,7 @@ static enum join_action join(void)
 
 static void etcd_is_stopped_only_once_it_is_held_back(void **state)
 {
-    int etcd = open_socket(ETCD_STOP_SOCKET);
+    int etcd = scratch_open_socket(fake.settings.plan_dir, ETCD_STOP_SOCKET);
     char datagram;
 
     (void)state;
@@ -140,7 +128,7 @@ static void etcd_is_stopped_only_once_it_is_held_back(void **state)
 
 static void a_stop_is_confirmed_only_when_no_etcd_can_start(void **state)
 {
-    int launcher = open_socket(ETCD_STOP_SOCKET);
+    int launcher = scratch_open_socket(fake.settings.plan_dir, ETCD_STOP_SOCKET);
 
     (void)state;
     request_restore();
@@ -331,7 +319,8 @@ static enum tri port_is_open(void *self, const char *url, struct deadline deadli
 
 static void etcd_is_killed_once_it_refuses_clients(void **state)
 {
-    int stop = open_socket(ETCD_STOP_SOCKET), kill = open_socket(ETCD_KILL_SOCKET);
+    int stop = scratch_open_socket(fake.settings.plan_dir, ETCD_STOP_SOCKET),
+        kill = scratch_open_socket(fake.settings.plan_dir, ETCD_KILL_SOCKET);
     char datagram;
 
     (void)state;
