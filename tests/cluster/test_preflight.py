@@ -231,8 +231,8 @@ def test_another_region(bed, network):
     west.stop()
     west.etcd_flags = better.split()
     west.start_and_wait()
-    found = preflight(east, f"--etcd-flags={better}")
-    assert "timing-fits" in found and "timing-too-short" not in found, found
+    wait_until(lambda: {"timing-fits", "timing-too-short"} & set(preflight(east, f"--etcd-flags={better}")) == {"timing-fits"},
+               "a round trip that the machine's load does not prolong")
     assert stops(preflight(east, "--etcd-flags=--heartbeat-interval=10 --election-timeout=100")) == ["round-trip-over-election"]
 
 

@@ -58,7 +58,8 @@ def assert_held_until_caught_up(network, api):
 
     start_catching_up(network, api, behind)
     assert_stays_held(hook, 15)
-    assert seen_by(leader, behind)["is_healthy"] is False
+    verdicts = wait_until(lambda: {seen_by(leader, behind)["is_healthy"]} - {None}, "a survey has checked the member", 30, 1)
+    assert verdicts == {False}
 
     network.slow(behind, None)
     assert exit_code(hook, 90) == 0

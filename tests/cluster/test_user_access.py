@@ -110,9 +110,15 @@ def test_a_rolling_restart_ends_an_open_watch(bed, secret, change, ttl):  # noqa
     def receives(watcher, value):
         call(pods[0].client, "/v3/kv/put", {"key": encode("/shop/order"), "value": encode(value)}, 20)
         return value in watcher.tail()
+
+    def has_opened(user, value):
+        """etcdctl exits if its login fails, as it can during an election."""
+        if not watchers[-1].is_running:
+            watchers[-1] = watch(user)
+        return receives(watchers[-1], value)
     watchers = [watch("shop:first-password")]
     try:
-        wait_until(lambda: receives(watchers[0], "before"), "the watch is open", every=0.5)
+        wait_until(lambda: has_opened("shop:first-password", "before"), watchers[0].tail, every=0.5)
         write_users(bed, CHANGES[change])
         wait_until(lambda: f"{change} the application user shop" in log_of(*pods), pods[0].sidecar.tail)
         assert "kubectl rollout restart" in log_of(*pods)
@@ -121,7 +127,7 @@ def test_a_rolling_restart_ends_an_open_watch(bed, secret, change, ttl):  # noqa
 
         restart_in_turn(pods)
         watchers.append(watch("root:secret"))
-        wait_until(lambda: receives(watchers[1], "after-the-restart"), "a permitted watch is open", every=0.5)
+        wait_until(lambda: has_opened("root:secret", "after-the-restart"), watchers[1].tail, every=0.5)
         for _ in range(10):  # longer than the client's wait before it reconnects
             assert not receives(watchers[0], "after-the-restart")
             time.sleep(0.5)
