@@ -65,7 +65,7 @@ static bool read_root(const json_t *root, struct state_file *out)
            json_read_id(root, "cluster-id", &out->cluster.value) &&
            read_pair(root, "join-record", &out->join_record.cluster, &out->join_record.member) &&
            read_pair(root, "rollback", &out->rollback.cluster, &out->rollback.member) &&
-           json_read_bool(root, "rollback-lists-member", &out->rollback.lists_member) &&
+           json_read_bool(root, "rollback-lists-member", &out->rollback.forbids_start) &&
            read_pair(root, "left", &out->left.cluster, &out->left.member) && read_lists(root, out);
 }
 
@@ -150,7 +150,7 @@ static json_t *render(const struct state_file *file)
         put_pair(root, "join-record", file->join_record.cluster, file->join_record.member) &&
         put_pair(root, "left", file->left.cluster, file->left.member) &&
         put_pair(root, "rollback", file->rollback.cluster, file->rollback.member) &&
-        (!file->rollback.lists_member || json_object_set_new(root, "rollback-lists-member", json_true()) == 0) &&
+        (!file->rollback.forbids_start || json_object_set_new(root, "rollback-lists-member", json_true()) == 0) &&
         (file->nonce[0] == '\0' || json_object_set_new(root, "nonce", json_string(file->nonce)) == 0) &&
         (!file->is_stopped_for_restore || json_object_set_new(root, "stopped-for-restore", json_true()) == 0) &&
         put_lists(root, file);

@@ -218,6 +218,24 @@ def test_a_copy_that_predates_a_member_never_counts_as_its_removal(bed):
     wait_until(lambda: not mark_of(running) and not mark_of(starting), "the marks are removed")
 
 
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_old_copies_that_lack_the_member_cannot_elect_it(bed):
+    *old, newest = pods = bed.set(3, leave="asked")
+    bed.settle(bed.grow(old))
+    kill(old)
+    back_up(old)
+    start(old)
+    newest.start_and_wait()
+    write_newer_data(pods)
+    kill(pods)
+    put_back(old)
+    start(old)
+    assert_a_new_pod_waits(newest)
+    old[1].kill()
+    assert_a_new_pod_waits(newest)
+
+
 def test_a_member_that_is_ahead_of_a_lagging_one_gets_no_mark(bed):
     """The others need an election to learn the last commit index of a killed leader."""
     pods = bed.grow(bed.set(3, leave="asked"))

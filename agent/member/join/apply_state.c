@@ -89,7 +89,7 @@ void apply_state_rollback(struct usher *usher, struct rollback rollback)
 {
     const struct rollback *stored = &usher->state_file.rollback;
     bool is_stored = join_rollback_is_about(stored, rollback.cluster, rollback.member) &&
-                     (stored->lists_member || !rollback.lists_member);
+                     (stored->forbids_start || !rollback.forbids_start);
     struct usher_error err = {0};
 
     if (member_id_is_known(rollback.member) && !is_stored && !write_rollback(usher, rollback, &err))

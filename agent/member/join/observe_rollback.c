@@ -45,7 +45,7 @@ struct rollback observe_rollback(struct usher *usher, struct cluster_id cluster,
         return (struct rollback){0};
     if (!read_indexes_again(usher) || !cluster_view_is_older(view, applied_index))
         return (struct rollback){0};
-    return (struct rollback){cluster, member, member_list_find(&view->list, member) != NULL};
+    return (struct rollback){cluster, member, rollback_forbids_start(&view->list, member)};
 }
 
 struct rollback observe_rollback_without_login(const struct usher *usher)

@@ -366,9 +366,7 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
                           true))
         bounded_text_add_c(text, "; for each volume that is permanently lost, add the permit replace=ID");
     else if (idle->kind == PERMIT_START && decision->reason == REASON_CLUSTER_IS_OLDER)
-        bounded_text_add_c(text,
-                           "The start= permit is not used while a quorum responds, or if it names another ID. Remove "
-                           "it if the old copies keep running, because it would apply at their next outage");
+        bounded_text_add_c(text, "The start= permit is not used, because etcd would mix the two histories. Remove it");
     else
         bounded_text_printf(
             text, "The permit %s=%.64s has no effect here: %s", permit_kind_name(idle->kind), idle->name,

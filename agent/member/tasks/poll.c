@@ -292,7 +292,7 @@ static void forget_older_cluster(struct sidecar *sidecar)
     struct usher_error err = {0};
 
     sidecar->poll.unlisted_index = 0;
-    if (!sidecar->usher.state_file.rollback.lists_member && !apply_state_clear_rollback(&sidecar->usher, &err))
+    if (!sidecar->usher.state_file.rollback.forbids_start && !apply_state_clear_rollback(&sidecar->usher, &err))
         log_failure(LOG_LEVEL_WARN, &err, "cannot remove the rollback mark, will retry");
 }
 

@@ -63,7 +63,7 @@ enum data_dir_state {
 struct rollback {
     struct cluster_id cluster;
     struct member_id member;
-    bool lists_member; /* they know the member, and so would append their history to its log */
+    bool forbids_start; /* they could exchange log entries with the member (rollback_forbids_start()) */
 };
 
 /* The member state that is stored on this volume, in usher.json. */

@@ -156,9 +156,9 @@ static void removed_volume_is_full(struct bench *b)
     removed_no_space(b), b->facts.free_bytes = 0, b->view.endpoints[0].db_size_bytes = 1;
 }
 
-static void rollback_mark(struct bench *b, bool lists_member)
+static void rollback_mark(struct bench *b, bool forbids_start)
 {
-    b->facts.volume.rollback = (struct rollback){{BENCH_CLUSTER}, {BENCH_OURS}, lists_member};
+    b->facts.volume.rollback = (struct rollback){{BENCH_CLUSTER}, {BENCH_OURS}, forbids_start};
 }
 static void overtaken(struct bench *b) { data(b), rollback_mark(b, true); }
 static void overtaken_start_permit(struct bench *b) { overtaken(b), bench_permit(b, "start=a0"); }
@@ -167,7 +167,7 @@ static void overtaken_and_unlisted(struct bench *b) { removed(b), rollback_mark(
 static void old_copies_are_down(struct bench *b) { data_unreachable(b), rollback_mark(b, true); }
 static void old_copies_are_down_permit(struct bench *b) { old_copies_are_down(b), bench_permit(b, "start=a0"); }
 static void old_copies_without_us_are_down(struct bench *b) { data_unreachable(b), rollback_mark(b, false); }
-static void old_copies_refuse_us(struct bench *b) { data_unreachable(b), b->facts.rollback.lists_member = true; }
+static void old_copies_refuse_us(struct bench *b) { data_unreachable(b), b->facts.rollback.forbids_start = true; }
 static void listed_by_the_newer_members(struct bench *b) { data(b), rollback_mark(b, false); }
 static void rollback_of_another_member(struct bench *b) { overtaken(b), b->facts.volume.rollback.member.value++; }
 static void rollback_of_another_cluster(struct bench *b) { overtaken(b), b->facts.volume.rollback.cluster.value++; }

@@ -181,7 +181,7 @@ static bool proves_rollback(uint64_t cluster, uint64_t member, uint64_t later_in
     fake.world.etcd.ask = report_later_status;
     usher.view = fake.view;
     usher.view.endpoints[1].raft_index = 4;
-    return observe_rollback(&usher, fake.view.cluster, (struct member_id){1}, 5).lists_member;
+    return observe_rollback(&usher, fake.view.cluster, (struct member_id){1}, 5).forbids_start;
 }
 
 static void only_an_index_from_after_the_read_proves_a_rollback(void **state)

@@ -37,8 +37,21 @@ static void each_set_of_reports_gives_its_result(void **state)
     assert_false(rollback_is_proven(&unread, rows[0].reports, 0));
 }
 
+static void only_a_single_old_voter_that_lacks_us_allows_a_start(void **state)
+{
+    static struct member_list list = {.count = 1, .members = {{.id = {1}}, {.id = {2}}}};
+
+    (void)state;
+    assert_false(rollback_forbids_start(&list, (struct member_id){3}));
+    list.count = 2;
+    assert_true(rollback_forbids_start(&list, (struct member_id){3}));
+    list.members[1].is_learner = true;
+    assert_true(rollback_forbids_start(&list, (struct member_id){2}));
+}
+
 int main(void)
 {
-    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_set_of_reports_gives_its_result)};
+    static const struct CMUnitTest tests[] = {cmocka_unit_test(each_set_of_reports_gives_its_result),
+                                              cmocka_unit_test(only_a_single_old_voter_that_lacks_us_allows_a_start)};
     return cmocka_run_group_tests_name("rollback_proof", tests, NULL, NULL);
 }

@@ -43,10 +43,9 @@ static bool has_rollback_mark(const struct join_facts *facts)
     return join_rollback_is_about(&facts->volume.rollback, facts->wal.cluster, facts->wal.member);
 }
 
-/* Old copies that do not list our member never replicate to it, so they cannot harm its etcd. */
-static bool old_copies_list_us(const struct join_facts *facts)
+static bool mark_forbids_start(const struct join_facts *facts)
 {
-    return has_rollback_mark(facts) && facts->volume.rollback.lists_member;
+    return has_rollback_mark(facts) && facts->volume.rollback.forbids_start;
 }
 
 /* J1, J2: no linearizable list is available. A start waits only on earlier evidence against this data or its peers,
@@ -58,7 +57,7 @@ static struct join_decision start_without_list(const struct join_facts *facts)
     if (join_copy_responds(facts))
         return join_about_data(facts, join_refuse(REASON_COPY_LIVES));
     /* No permit ends this wait: stopped copies look like an outage, and would replicate to us when they return. */
-    if (old_copies_list_us(facts) || facts->rollback.lists_member)
+    if (mark_forbids_start(facts) || facts->rollback.forbids_start)
         return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     if (record_knows_more(facts) && !facts->is_start_permitted)
         return join_about_data(facts, join_wait(REASON_OLDER_THAN_RECORD, JOIN_AGAIN_MS));
@@ -139,7 +138,7 @@ static struct join_decision start_listed(const struct join_facts *facts, const s
     /* Volumes restored from a backup have formed a quorum. If the terms of both logs match, Raft would append after our
      * last entry, and this member would serve different keys than the rest. Their writes soon hide that, so no other
      * wait comes first. */
-    if (join_cluster_is_older(facts) || old_copies_list_us(facts))
+    if (join_cluster_is_older(facts) || mark_forbids_start(facts))
         return join_about_data(facts, join_wait(REASON_CLUSTER_IS_OLDER, JOIN_AGAIN_MS));
     /* The peer connection gauge can leak. After this wait, the leader's traffic counter decides. */
     if (facts->our_connectivity == CONNECTIVITY_CONNECTED && facts->polled_for_ms < JOIN_POLL_WINDOW_MS)

@@ -22,3 +22,8 @@ bool rollback_is_proven(const struct database_facts *ours, const struct reported
         older += has_reported(ours->known[i], reports, count) ? 1 : 0;
     return older > 0 && older >= quorum_size(ours->member_count);
 }
+
+bool rollback_forbids_start(const struct member_list *old_copies, struct member_id ours)
+{
+    return member_list_find(old_copies, ours) != NULL || member_list_voter_count(old_copies) > 1;
+}

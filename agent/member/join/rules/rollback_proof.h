@@ -1,4 +1,4 @@
-/* Proves a rollback from the metrics of members that reject our login (README.md, The rollback mark). */
+/* What proves a rollback, and what follows from it (README.md, The rollback mark). */
 #pragma once
 
 #include "usher/cluster/join_facts.h"
@@ -9,6 +9,11 @@ struct reported_index {
     uint64_t committed, applied;
 };
 
-/* True if a quorum of the members that our database knows lacks an entry that it has applied, and no member has that
- * entry. Metrics have no cluster ID, and a load balancer may choose a lagging member, so one report is no proof. */
+/* For members that reject our login. True if a quorum of the members that our database knows lacks an entry that it has
+ * applied, and no member has that entry. Metrics have no cluster ID, and a load balancer may choose a lagging member,
+ * so one report is no proof. */
 bool rollback_is_proven(const struct database_facts *ours, const struct reported_index *reports, size_t count);
+
+/* True if our etcd must stay down even while the old copies, with this member list, show no quorum. Several voters can
+ * run without one, and Raft lets them elect a member that they do not list. A single voter without a quorum is down. */
+bool rollback_forbids_start(const struct member_list *old_copies, struct member_id ours);
