@@ -112,6 +112,12 @@ static void add_url(char urls[ENDPOINT_TEXTS_MAX][URL_BYTES], size_t *count, con
         snprintf(urls[(*count)++], URL_BYTES, "%.*s", URL_BYTES - 1, url);
 }
 
+/* Clusters often share their member names. A command that has no peer URL cannot join one. */
+static bool is_our_entry(const struct join_settings *ours, const char *name, const char *peer_url)
+{
+    return ours->peer_urls.count > 0 ? url_list_contains(&ours->peer_urls, peer_url) : strcmp(name, ours->name) == 0;
+}
+
 /* Our own entry is left out, because its position in the endpoints would choose the bootstrap member. */
 void settings_add_listed_members(struct settings *settings, const char *initial_cluster)
 {
@@ -124,9 +130,9 @@ void settings_add_listed_members(struct settings *settings, const char *initial_
 
         if (peer_url == NULL || strlen(peer_url) >= URL_BYTES || !url_is_valid(peer_url))
             continue;
-        if (strcmp(name, settings->join.name) == 0 || url_list_contains(&settings->join.peer_urls, peer_url))
+        if (is_our_entry(&settings->join, name, peer_url))
             lists_us = true;
-        else
+        else if (strcmp(name, settings->join.name) != 0)
             add_url(settings->listed_peers, &settings->listed_peer_count, peer_url);
     }
     /* A list without us was copied from another cluster. And etcd ignores the list after its first start, so it may

@@ -109,10 +109,13 @@ def test_a_retired_host_in_the_initial_cluster_is_not_joined(bed, hosts):
     assert len(bed.members(retired.pod)) == 1
 
 
-def test_an_initial_cluster_that_was_copied_from_another_cluster_is_not_joined(bed, hosts):
+@pytest.mark.parametrize("names", ["different", "equal"])
+def test_an_initial_cluster_that_was_copied_from_another_cluster_is_not_joined(bed, hosts, names):
     copy, original = listed_machines(hosts)
     original.start_without_agent()
     copy.env["ETCD_INITIAL_CLUSTER"] = original.env["ETCD_INITIAL_CLUSTER"]
+    if names == "equal":
+        copy.env["ETCD_INITIAL_CLUSTER"] += f",{copy.name}=http://{bed.address(25)}:2380"
     result = copy.init("5s")
     assert result.returncode == 4 and "ETCD_INITIAL_CLUSTER" in result.stdout, result.stdout
     assert len(bed.members(original.pod)) == 1
