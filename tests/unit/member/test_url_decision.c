@@ -120,6 +120,8 @@ static void alone_from_localhost(struct fixture *b) { from_localhost(b), alone(b
 static void to_address(struct fixture *b) { confirmed_by_all(b), set_url(&b->peer_urls, 0, "http://10.0.0.2:2380"); }
 static void to_pod_ip(struct fixture *b) { to_address(b), b->facts.is_pod = true; }
 static void to_next_pod_ip(struct fixture *b) { address_is_lost(b), to_pod_ip(b); }
+static void to_dashed_ip(struct fixture *b) { to_pod_ip(b), set_url(&b->peer_urls, 0, "http://10-0-0-2.a.b.svc:2380"); }
+static void to_pod_record(struct fixture *b) { to_pod_ip(b), set_url(&b->peer_urls, 0, "http://fd00--2.a.pod.b:2380"); }
 static void to_pod_name(struct fixture *b) { confirmed_by_all(b), b->facts.is_pod = true; }
 
 static const struct row {
@@ -167,6 +169,8 @@ static const struct row {
     {"the only other voter has reached it", both_work_of_two, URL_UPDATE, REASON_URL_CORRECTED},
     {"from a name to a machine's address", to_address, URL_UPDATE, REASON_URL_CORRECTED},
     {"from a name to a pod's address", to_pod_ip, URL_WAIT, REASON_URL_KEEPS_NAME},
+    {"to a name with that address", to_dashed_ip, URL_WAIT, REASON_URL_KEEPS_NAME},
+    {"to the pod's own DNS record", to_pod_record, URL_WAIT, REASON_URL_KEEPS_NAME},
     {"from one pod address to the next", to_next_pod_ip, URL_UPDATE, REASON_URL_CORRECTED},
     {"from one name of a pod to another", to_pod_name, URL_UPDATE, REASON_URL_CORRECTED},
     {"a lone member", alone_with_domain, URL_UPDATE, REASON_URL_CORRECTED},

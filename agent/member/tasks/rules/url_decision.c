@@ -81,6 +81,20 @@ static bool has_host_name(const struct url_list *urls)
     return false;
 }
 
+/* A name that is made of an address, such as 10-0-0-1.NAMESPACE.pod.cluster.local, changes with it. */
+static bool has_stable_name(const struct url_list *urls)
+{
+    for (size_t i = 0; i < urls->count; i++) {
+        const char *url = urls->url[i];
+        struct url_parts parts = url_split(url);
+        const char *host = parts.host.start;
+        if (url_host_is_name(&parts) && !url_is_localhost(url) && host[strspn(host, "0123456789-")] != '.' &&
+            strstr(host, ".pod.") == NULL)
+            return true;
+    }
+    return false;
+}
+
 /* Localhost, or a name without a domain: a pod resolves its own name, but no other pod's. */
 static bool may_be_local(const struct url_list *urls)
 {
@@ -160,7 +174,7 @@ struct url_decision url_decide(const struct url_facts *facts)
     for (size_t i = 0; i < facts->peer_urls->count; i++)
         if (facts->reach[i] != REACH_ACCEPTS || facts->is_rejected)
             return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_UNREACHABLE};
-    if (facts->is_pod && has_host_name(&ours->peer_urls) && !has_host_name(facts->peer_urls))
+    if (facts->is_pod && has_stable_name(&ours->peer_urls) && !has_stable_name(facts->peer_urls))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_KEEPS_NAME};
     if (!is_proven(facts, ours))
         return (struct url_decision){.action = URL_WAIT, .reason = REASON_URL_WAITS};
