@@ -13,14 +13,14 @@ enum { REPORTS = 3 };
 static void each_set_of_reports_gives_its_result(void **state)
 {
     static const struct database_facts ours = {
-        .applied_index = 50, .member_count = 3, .known_count = 4, .known = {{1}, {2}, {3}, {4}}};
+        .applied_index = 50, .member_count = 5, .known_count = 6, .known = {{1}, {2}, {3}, {5}, {6}, {4}}};
     static const struct database_facts unread = {0};
     static const struct {
         const char *name;
         struct reported_index reports[REPORTS];
         bool is_proven;
     } rows[] = {
-        {"a quorum is older", {{{1}, 49, 49}, {{2}, 49, 49}}, true},
+        {"two copies from before a scale-up", {{{1}, 49, 49}, {{2}, 49, 49}}, true},
         {"one has committed our last entry", {{{1}, 49, 49}, {{2}, 50, 49}}, false},
         {"one has applied it", {{{1}, 49, 50}, {{2}, 49, 49}}, false},
         {"a new member has it", {{{1}, 49, 49}, {{2}, 49, 49}, {{9}, 60, 60}}, false},

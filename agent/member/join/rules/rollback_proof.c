@@ -1,6 +1,6 @@
 #include "rollback_proof.h"
 
-#include "usher/cluster/quorum.h"
+enum { REPORTS_MIN = 2 };
 
 static bool has_reported(struct member_id member, const struct reported_index *reports, size_t count)
 {
@@ -20,7 +20,7 @@ bool rollback_is_proven(const struct database_facts *ours, const struct reported
             return false;
     for (size_t i = 0; i < ours->member_count; i++)
         older += has_reported(ours->known[i], reports, count) ? 1 : 0;
-    return older > 0 && older >= quorum_size(ours->member_count);
+    return older >= REPORTS_MIN;
 }
 
 bool rollback_forbids_start(const struct member_list *old_copies, struct member_id ours)

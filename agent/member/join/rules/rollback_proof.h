@@ -9,7 +9,7 @@ struct reported_index {
     uint64_t committed, applied;
 };
 
-/* For members that reject our login. True if a quorum of the members that our database knows lacks an entry that it has
+/* For members that reject our login. True if two of the members that our database knows lack an entry that it has
  * applied, and no member has that entry. Metrics have no cluster ID, and a load balancer may choose a lagging member,
  * so one report is no proof. */
 bool rollback_is_proven(const struct database_facts *ours, const struct reported_index *reports, size_t count);
