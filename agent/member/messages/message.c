@@ -367,6 +367,8 @@ static void add_idle_permit(struct bounded_text *text, const struct join_facts *
         bounded_text_add_c(text, "; for each volume that is permanently lost, add the permit replace=ID");
     else if (idle->kind == PERMIT_START && decision->reason == REASON_CLUSTER_IS_OLDER)
         bounded_text_add_c(text, "The start= permit is not used, because etcd would mix the two histories. Remove it");
+    else if (idle->kind == PERMIT_ARCHIVE && decision->reason == REASON_CLUSTER_IS_OLDER)
+        bounded_text_add_c(text, "The archive= permit applies only with this member's ID, and while a quorum serves");
     else
         bounded_text_printf(
             text, "The permit %s=%.64s has no effect here: %s", permit_kind_name(idle->kind), idle->name,

@@ -166,6 +166,7 @@ static void overtaken_both_permits(struct bench *b) { overtaken(b), bench_permit
 static void overtaken_and_unlisted(struct bench *b) { removed(b), rollback_mark(b, false); }
 static void old_copies_are_down(struct bench *b) { data_unreachable(b), rollback_mark(b, true); }
 static void old_copies_are_down_permit(struct bench *b) { old_copies_are_down(b), bench_permit(b, "start=a0"); }
+static void last_copy_permit(struct bench *b) { old_copies_are_down(b), bench_permit(b, "archive=a0"); }
 static void old_copies_without_us_are_down(struct bench *b) { data_unreachable(b), rollback_mark(b, false); }
 static void old_copies_refuse_us(struct bench *b) { data_unreachable(b), b->facts.rollback.forbids_start = true; }
 static void listed_by_the_newer_members(struct bench *b) { data(b), rollback_mark(b, false); }
@@ -211,6 +212,7 @@ static const struct join_case cases[] = {
     CASE(overtaken_and_unlisted, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(old_copies_are_down, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(old_copies_are_down_permit, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
+    CASE(last_copy_permit, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),
     CASE(old_copies_without_us_are_down, START, START_UNSEEN, 0xa0, 0xc1, ""),
     CASE(listed_by_the_newer_members, START, START_LISTED, 0xa0, 0xc1, ""),
     CASE(old_copies_refuse_us, WAIT, CLUSTER_IS_OLDER, 0xa0, 0xc1, ""),

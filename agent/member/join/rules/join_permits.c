@@ -65,6 +65,9 @@ static const struct permit *find(const struct join_facts *facts, const struct jo
                    : NULL;
     if (kind == PERMIT_START && facts->wal.state != WAL_IDS)
         return NULL;
+    /* Without a quorum to rejoin, ours may be the last copy. */
+    if (blocked->reason == REASON_CLUSTER_IS_OLDER && !join_has_list_of(facts, facts->wal.cluster))
+        return NULL;
     if (kind != PERMIT_FORGET) /* data without an ID, or with nothing else readable, is named by the slot */
         return find_granted(facts, kind, facts->wal.member.value,
                             facts->wal.state == WAL_IDS ? NULL : facts->settings.slot_name);
