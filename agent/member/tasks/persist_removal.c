@@ -54,10 +54,12 @@ static void run_iteration(void *own, const struct iteration *iteration)
     if (!memory->is_pending || !iteration_is_serving_voter(iteration) ||
         iteration_now_ms(iteration) < memory->retry_at_ms)
         return;
-    if (removal_persist(usher->world, usher->settings->local_endpoint))
+    if (removal_persist(usher->world, usher->settings->local_endpoint)) {
         memory->is_pending = false;
-    else
-        memory->retry_at_ms = iteration_now_ms(iteration) + RETRY_MS;
+        return;
+    }
+    memory->retry_at_ms = iteration_now_ms(iteration) + RETRY_MS;
+    iteration_poll_again(iteration); /* the members may have changed meanwhile, and a later task may remove one */
 }
 
 const struct sidecar_task task_persist_removal = {run_iteration, NULL, sizeof(struct persist_memory)};
