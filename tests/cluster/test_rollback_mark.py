@@ -236,6 +236,21 @@ def test_old_copies_that_lack_the_member_cannot_elect_it(bed):
     assert_a_new_pod_waits(newest)
 
 
+@pytest.mark.one_version
+def test_a_member_that_serves_loses_its_mark(bed):
+    """A running member gets one if it reaches old copies while its own cluster has no quorum."""
+    pod, = bed.grow(bed.set(1, leave="asked"))
+    pod.sidecar.kill()
+    file = pod.data / "usher.json"
+    state = json.loads(file.read_text())
+    mark = {"cluster-id": state["cluster-id"], "member-id": f"{pod.member_id:x}"}
+    file.write_text(json.dumps(state | {"rollback": mark, "rollback-lists-member": True}))
+    pod.start_sidecar()
+    wait_until(lambda: not mark_of(pod), "the mark is removed", 30)
+    pod.kill()
+    pod.start_and_wait()
+
+
 def test_a_member_that_is_ahead_of_a_lagging_one_gets_no_mark(bed):
     """The others need an election to learn the last commit index of a killed leader."""
     pods = bed.grow(bed.set(3, leave="asked"))

@@ -286,13 +286,16 @@ static bool cluster_may_be_older(struct sidecar *sidecar)
     return true;
 }
 
-/* Call this if a quorum lists our member. That quorum does not run on the old copies that lacked it. */
+/* Call this if a quorum lists our member. A mark that forbids a start protects nothing once our etcd serves in that
+ * quorum, and would hold a healthy member at its next restart. */
 static void forget_older_cluster(struct sidecar *sidecar)
 {
     struct usher_error err = {0};
 
     sidecar->poll.unlisted_index = 0;
-    if (!sidecar->usher.state_file.rollback.forbids_start && !apply_state_clear_rollback(&sidecar->usher, &err))
+    if (sidecar->usher.state_file.rollback.forbids_start && !sidecar->iteration.own.has_quorum)
+        return;
+    if (!apply_state_clear_rollback(&sidecar->usher, &err))
         log_failure(LOG_LEVEL_WARN, &err, "cannot remove the rollback mark, will retry");
 }
 
