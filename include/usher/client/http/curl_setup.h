@@ -5,5 +5,5 @@
 
 #include "usher/compiler.h"
 
-/* Each thread calls this before it creates a libcurl handle, any number of times. False: libcurl is unusable. */
+/* Each thread calls this before it creates an easy handle, any number of times. False: libcurl is unusable. */
 USHER_MUST_CHECK bool curl_setup(void);
