@@ -8,11 +8,11 @@ import pytest
 from alert_rules import alert_names, expect_alerts, fired, scrape
 from bed import Bed, call
 from bed.client import encode
+from bed.certificate_chain import Certificate, mount, use_tls
+from bed.disks import STALLED_MS, metric, slow_disk, writes_to
 from bed.kube_api import KubeApi
 from bed.process import wait_until
 from s3_server import S3Server
-from test_certificate_chains import Certificate, mount, use_tls
-from test_disks import STALLED_MS, metric, slow_disk, writes_to
 
 ONE_OF_THREE_IS_DOWN = ("EtcdVoterDown", "EtcdNoFaultTolerance")
 NO_POD_IS_READY = ("EtcdUnavailable", "EtcdUsherNotReady")

@@ -1,47 +1,19 @@
 """Slow and stalled disks, made with strace's delay of fsync. Run with -s to see the write latencies."""
-import contextlib
 import json
 import signal
 import statistics
 import time
-from pathlib import Path
 
 import pytest
-from bed import Writer, call
+from bed import call
 from bed.client import encode
+from bed.disks import STALLED_MS, metric, slow_disk, writes_to
 from bed.kube_api import KubeApi
-from bed.process import Process, strace_delay, wait_until
+from bed.process import strace_delay, wait_until
 from test_orders import leader_of
 from test_restart_edges import start_hook, wait_until_held
 from test_restarts import api, exit_code, said  # noqa: F401 (a fixture)
 from test_tls_and_auth import Authority, enable_auth, secret, tls_set  # noqa: F401 (a fixture)
-
-STALLED_MS = 600_000
-
-
-@contextlib.contextmanager
-def slow_disk(pod, milliseconds):
-    """Every fsync of the running etcd takes this long. The launcher has replaced itself with etcd."""
-    pid = pod.etcd.popen.pid
-    tracer = Process(["strace", *strace_delay(milliseconds), "-p", pid], pod.folder / "strace.log", {})
-    try:
-        wait_until(lambda: "TracerPid:\t0\n" not in Path(f"/proc/{pid}/status").read_text(), tracer.tail)
-        yield
-    finally:
-        tracer.kill()
-
-
-@contextlib.contextmanager
-def writes_to(pods):
-    writer = Writer(lambda: [pod.client for pod in pods], pause=0.05)
-    writer.start()
-    yield writer
-    writer.stop()
-
-
-def metric(pod, name):
-    lines = pod.probe("/metrics")[1].splitlines()
-    return next(float(line.split()[1]) for line in lines if line.startswith(f"etcd_usher_{name} "))
 
 
 def disk_seen_by(observer, pod):

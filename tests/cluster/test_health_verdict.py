@@ -6,11 +6,11 @@ import subprocess
 import time
 
 import pytest
+from bed.certificate_chain import Certificate, mount, use_tls
+from bed.disks import STALLED_MS, metric, slow_disk, writes_to
 from bed.kube_api import KubeApi
 from bed.process import wait_until
 from bed.restore import COMPLETE, deploy_fixture, put, save_snapshot  # noqa: F401 (a fixture)
-from test_certificate_chains import Certificate, mount, use_tls
-from test_disks import STALLED_MS, metric, slow_disk, writes_to
 from test_orders import leader_of
 from test_restart_edges import assert_stays_held, start_hook, wait_until_held
 from test_restarts import api, exit_code, said  # noqa: F401 (a fixture)
