@@ -79,6 +79,12 @@ def stateful_set_facts(client):
             [found["status"].get(key) for key in ("replicas", "readyReplicas")])
 
 
+def wait_for_the_same_stateful_set(real, fake):
+    """The controller counts pods from a cache, so the real status can change after it was correct. A second reading would race with that."""
+    expected = stateful_set_facts(fake)
+    wait_until(lambda: stateful_set_facts(real) == expected, f"the real StatefulSet is {expected}")
+
+
 def pod_facts(client, name):
     pod, set_uid = client.get(f"pods/{name}"), client.get("statefulsets/etcd")["metadata"]["uid"]
     metadata, spec = pod["metadata"], pod["spec"]
@@ -105,8 +111,9 @@ def test_pods_that_are_deleted_and_replaced(real, fake):
     clients = real, client_of(fake)
 
     def assert_equal():
-        expected, found = ([stateful_set_facts(client), pod_facts(client, "etcd-0"), pod_facts(client, "etcd-1")] for client in clients)
-        assert found == expected
+        for name in ("etcd-0", "etcd-1"):
+            assert pod_facts(clients[1], name) == pod_facts(real, name)
+        wait_for_the_same_stateful_set(*clients)
 
     def uids():
         return {client.call("GET", "pods/etcd-1")[1]["metadata"].get("uid") for client in clients}
@@ -117,7 +124,7 @@ def test_pods_that_are_deleted_and_replaced(real, fake):
     assert_equal()
     real.call("DELETE", "pods/etcd-1?gracePeriodSeconds=0")
     fake.replace(fake.pods[1])
-    wait_until(lambda: real.call("GET", "pods/etcd-1")[0] == 200 and stateful_set_facts(real)[3][0] == 2, "the controller has replaced the pod")
+    wait_until(lambda: real.call("GET", "pods/etcd-1")[0] == 200, "the controller has replaced the pod")
     assert_equal()
     assert not before & uids()
 
@@ -126,18 +133,18 @@ def test_pods_that_are_deleted_and_replaced(real, fake):
     fake.pods[1].new_life()
     fake.delete(fake.pods[1])
     wait_until(lambda: "deletionTimestamp" in real.get("pods/etcd-1")["metadata"], "the controller has deleted the pod")
-    assert stateful_set_facts(clients[1]) == stateful_set_facts(real), "a terminating pod counts"
+    wait_until(lambda: real.get("statefulsets/etcd")["status"]["observedGeneration"] == 2, "the controller has updated the status")
+    wait_for_the_same_stateful_set(*clients)  # a terminating pod counts
     real.call("DELETE", "pods/etcd-1?gracePeriodSeconds=0")
     fake.remove(fake.pods[1])
-    wait_until(lambda: stateful_set_facts(real)[3][0] < 2, "the controller has counted the pods")
-    assert stateful_set_facts(clients[1]) == stateful_set_facts(real)
+    wait_for_the_same_stateful_set(*clients)
     assert failure_facts(clients[1].call("GET", "pods/etcd-1")) == failure_facts(real.call("GET", "pods/etcd-1"))
 
 
 def test_a_first_ordinal(real, fake):
     create_stateful_set(real, {}, ordinals={"start": 3})
     fake.start = 3
-    assert stateful_set_facts(client_of(fake)) == stateful_set_facts(real)
+    wait_for_the_same_stateful_set(real, client_of(fake))
 
 
 def test_pods_without_a_node(real, simulated):
@@ -150,9 +157,10 @@ def test_pods_without_a_node(real, simulated):
         pod = client.get("pods/etcd-1")
         claim = client.get("persistentvolumeclaims/" + pod["spec"]["volumes"][0]["persistentVolumeClaim"]["claimName"])["metadata"]
         assert datetime.datetime.strptime(claim["creationTimestamp"], "%Y-%m-%dT%H:%M:%SZ")
-        return (stateful_set_facts(client), pod_facts(client, "etcd-1"), claim["name"], pod["status"]["phase"],
+        return (pod_facts(client, "etcd-1"), claim["name"], pod["status"]["phase"],
                 [(condition["type"], condition["status"]) for condition in pod["status"]["conditions"]])
     assert facts(client_of(simulated.api)) == facts(real)
+    wait_for_the_same_stateful_set(real, client_of(simulated.api))
 
 
 def test_updates_of_the_set_record(real, simulated):
