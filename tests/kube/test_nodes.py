@@ -47,7 +47,7 @@ def test_too_few_nodes_then_a_drain_then_a_shared_node(release):
     lab.wait(lambda: release.uids().get("etcd-2", uid) != uid and "etcd-2 is Pending" in status(release), "etcd-2 waits for its own node", 120, 2)
 
     apply(release, "upgrade", "persistence.enabled=false", "separateNodes=preferred")
-    release.end_pods("etcd-2")
+    lab.kubectl("delete", "pod", "etcd-2", "--wait=false", "--ignore-not-found")  # the controller may be replacing it already
     release.wait_rolled()
     nodes = [release.node_of(pod) for pod in release.pods()]
     shared = f"n{max(nodes, key=nodes.count)}"
