@@ -85,19 +85,20 @@ static bool append(void *self, const void *piece, size_t bytes, struct usher_err
     return fwrite(piece, 1, bytes, self) == bytes || usher_error_set(err, "cannot write the content");
 }
 
-static bool get_object(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err)
+static bool get_object(void *self, const struct folder_item *item, struct usher_error *err)
 {
     const struct objects *objects = self;
     const struct byte_sink reader = {objects->to, append};
 
-    printf("%s%s\n", name, is_folder ? "/" : "");
-    return is_folder || bytes == 0 || store_object_read(objects->store, objects->folder, name, &reader, &limits, err);
+    printf("%s%s\n", item->name, item->is_folder ? "/" : "");
+    return item->is_folder || item->bytes == 0 ||
+           store_object_read(objects->store, objects->folder, item->name, &reader, &limits, err);
 }
 
 static bool get_objects(struct store *store, const char *folder, const char *path, struct usher_error *err)
 {
     struct objects objects = {store, folder, fopen(path, "we")};
-    const struct object_visitor visitor = {.self = &objects, .visit = get_object};
+    const struct folder_visitor visitor = {.prefix = "", .self = &objects, .visit = get_object};
     bool is_done;
 
     if (objects.to == NULL)

@@ -111,13 +111,12 @@ static void note_time(struct listing *listing, const struct segment_name *name)
         listing->later_end = name->last > listing->earlier_end ? name->last : 0;
 }
 
-static bool add_segment(void *self, const char *text, uint64_t bytes, bool is_folder, struct usher_error *err)
+static bool add_segment(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct listing *listing = self;
     struct segment_name name;
 
-    (void)bytes;
-    if (is_folder || !segment_name_read(text, &name))
+    if (item->is_folder || !segment_name_read(item->name, &name))
         return true;
     listing->has_enough |= name.first > last_wanted(listing);
     if (name.first > last_wanted(listing) || join_previous(listing, &name))
@@ -139,7 +138,8 @@ static bool list_segments(struct store *store, const struct store_limits *limits
 {
     struct timeline *timeline = listing->timeline;
     char folder[SEGMENT_NAME_BYTES], after[SEGMENT_NAME_BYTES];
-    const struct object_visitor visitor = {.self = listing,
+    const struct folder_visitor visitor = {.prefix = "",
+                                           .self = listing,
                                            .visit = add_segment,
                                            .after = listing->from > 0 ? after : NULL,
                                            .has_enough = &listing->has_enough};
@@ -159,13 +159,12 @@ struct folders {
     struct cluster_id clusters[CLUSTERS_MAX];
 };
 
-static bool add_folder(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err)
+static bool add_folder(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct folders *folders = self;
     struct cluster_id cluster;
 
-    (void)bytes;
-    if (!is_folder || !segment_folder_read(name, &cluster))
+    if (!item->is_folder || !segment_folder_read(item->name, &cluster))
         return true;
     if (folders->count == CLUSTERS_MAX)
         return refuse_too_many(err);
@@ -176,7 +175,7 @@ static bool add_folder(void *self, const char *name, uint64_t bytes, bool is_fol
 static bool list_folders(struct store *store, const struct store_limits *limits, struct folders *out,
                          struct usher_error *err)
 {
-    const struct object_visitor visitor = {.self = out, .visit = add_folder, .prefix = SEGMENT_FOLDER_PREFIX};
+    const struct folder_visitor visitor = {.self = out, .visit = add_folder, .prefix = SEGMENT_FOLDER_PREFIX};
 
     return store_object_list(store, "", &visitor, limits, err);
 }

@@ -174,7 +174,7 @@ bool store_object_read(struct store *store, const char *folder, const char *name
 
 /* --- listing ------------------------------------------------------------------------------------------------------ */
 struct walk {
-    const struct object_visitor *visitor;
+    const struct folder_visitor *visitor;
     const struct store_limits *limits;
 };
 
@@ -182,15 +182,14 @@ static bool visit(void *self, const struct folder_item *item, struct usher_error
 {
     const struct walk *walk = self;
 
-    return !store_should_abort(walk->limits, err) &&
-           walk->visitor->visit(walk->visitor->self, item->name, item->bytes, item->is_folder, err);
+    return !store_should_abort(walk->limits, err) && walk->visitor->visit(walk->visitor->self, item, err);
 }
 
-bool store_object_list(struct store *store, const char *folder, const struct object_visitor *visitor,
+bool store_object_list(struct store *store, const char *folder, const struct folder_visitor *visitor,
                        const struct store_limits *limits, struct usher_error *err)
 {
     struct walk walk = {visitor, limits};
-    const struct folder_visitor each = {.prefix = visitor->prefix != NULL ? visitor->prefix : "",
+    const struct folder_visitor each = {.prefix = visitor->prefix,
                                         .visit = visit,
                                         .self = &walk,
                                         .after = visitor->after,

@@ -2,17 +2,7 @@
  * with gzip, and encrypted if the store was opened with recipients. Errors, retries and limits are those of store.h. */
 #pragma once
 
-#include "usher/backup/store/store.h"
-#include "usher/util/byte_sink.h"
-
-/* `name` includes its suffix, and is valid during the call. To abort, `visit` sets err and returns false. */
-struct object_visitor {
-    void *self;
-    bool (*visit)(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err);
-    const char *prefix;     /* only names that start with it are visited; NULL = all */
-    const char *after;      /* only greater names are visited; NULL = all */
-    const bool *has_enough; /* once `visit` sets this, the listing may end; NULL = never */
-};
+#include "store_parts.h"
 
 /* The suffix that this store gives new objects: ".gz" or ".gz.age". */
 const char *store_object_suffix(const struct store *store);
@@ -28,7 +18,7 @@ USHER_MUST_CHECK bool store_object_write(struct store *store, const char *folder
 USHER_MUST_CHECK bool store_object_read(struct store *store, const char *folder, const char *name,
                                         const struct byte_sink *sink, const struct store_limits *limits,
                                         struct usher_error *err);
-/* Visits the items directly in `folder` ("" = the location itself), the files in the order of their names. An absent
- * folder is empty. */
-USHER_MUST_CHECK bool store_object_list(struct store *store, const char *folder, const struct object_visitor *visitor,
+/* Visits the items directly in `folder` ("" = the location itself), usually in the order of their names. Some S3
+ * servers use another order. An absent folder is empty. */
+USHER_MUST_CHECK bool store_object_list(struct store *store, const char *folder, const struct folder_visitor *visitor,
                                         const struct store_limits *limits, struct usher_error *err);

@@ -57,6 +57,7 @@ bool store_file_visit(int directory_fd, const char *name, const struct folder_vi
         return errno == ENOENT || visitor->visit(visitor->self, &item, err);
     item.is_folder = S_ISDIR(entry.st_mode);
     item.bytes = (uint64_t)entry.st_size;
+    item.has_size = true;
     item.modified_s = entry.st_mtime;
     return (!item.is_folder && !S_ISREG(entry.st_mode)) || visitor->visit(visitor->self, &item, err);
 }

@@ -89,16 +89,16 @@ bool store_write_marker(struct store *store, const struct lineage_marker *marker
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 void store_set_running_cluster(struct store *store, struct cluster_id cluster) { store->running = cluster; }
 
-static bool add_marker(void *self, const char *name, uint64_t bytes, bool is_folder, struct usher_error *err)
+static bool add_marker(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct lineage_marker marker;
 
-    (void)bytes;
-    if (is_folder || !marker_name_read(name, &marker) || lineage_add_marker(self, &marker))
+    if (item->is_folder || !marker_name_read(item->name, &marker) || lineage_add_marker(self, &marker))
         return true;
     usher_error_set(err, "the backup location has the markers of more than %d clusters", LINEAGE_MAX);
-    return usher_error_next(err, "give the full name of a snapshot. Delete the files of clusters that you no longer "
-                                 "need, with their markers in " LINEAGE_FOLDER "/");
+    return usher_error_next(err,
+                            "give the full item->name of a snapshot. Delete the files of clusters that you no longer "
+                            "need, with their markers in " LINEAGE_FOLDER "/");
 }
 
 static bool add_segments(struct store *store, const struct store_limits *limits, struct usher_error *err)
@@ -122,8 +122,8 @@ bool store_read_markers(struct store *store, const struct name_list *snapshots, 
     free(store->lineage);
     store->lineage = lineage;
     lineage->running = store->running;
-    if (!store_object_list(store, LINEAGE_FOLDER, &(struct object_visitor){.self = lineage, .visit = add_marker},
-                           &limits, err))
+    if (!store_object_list(store, LINEAGE_FOLDER,
+                           &(struct folder_visitor){.prefix = "", .self = lineage, .visit = add_marker}, &limits, err))
         return false;
     for (size_t i = 0; i < snapshots->count; i++)
         lineage_add_write(lineage, snapshots->names[i].cluster, snapshot_time_to_unix(snapshots->names[i].time));

@@ -16,6 +16,7 @@ struct folder_item {
     const char *name; /* without its folder; valid during the visit */
     uint64_t bytes;
     int64_t modified_s; /* Unix time; 0 = unknown */
+    bool has_size;      /* a listing has reported `bytes` */
     bool is_folder;
 };
 

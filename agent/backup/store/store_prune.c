@@ -40,18 +40,17 @@ struct sweep {
     bool has_enough;
 };
 
-static bool visit_segment(void *self, const char *text, uint64_t bytes, bool is_folder, struct usher_error *err)
+static bool visit_segment(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct sweep *sweep = self;
     struct segment_name name;
 
-    (void)bytes;
     store_note_progress(&sweep->store->limits);
-    if (is_folder || !segment_name_read(text, &name))
+    if (item->is_folder || !segment_name_read(item->name, &name))
         return true;
     sweep->out_last = name.last > sweep->out_last ? name.last : sweep->out_last;
     sweep->has_enough |= sweep->before > 0 && name.first >= sweep->before;
-    return name.last >= sweep->before || delete_file(sweep->store, sweep->folder, text, err);
+    return name.last >= sweep->before || delete_file(sweep->store, sweep->folder, item->name, err);
 }
 
 /* Visits the segments that begin at the revision `from` or later. */
@@ -59,8 +58,11 @@ static bool sweep_segments(struct store *store, struct cluster_id cluster, uint6
                            struct usher_error *err)
 {
     char after[SEGMENT_NAME_BYTES];
-    const struct object_visitor visitor = {
-        .self = sweep, .visit = visit_segment, .after = from > 0 ? after : NULL, .has_enough = &sweep->has_enough};
+    const struct folder_visitor visitor = {.prefix = "",
+                                           .self = sweep,
+                                           .visit = visit_segment,
+                                           .after = from > 0 ? after : NULL,
+                                           .has_enough = &sweep->has_enough};
 
     sweep->store = store;
     segment_folder_write(cluster, sweep->folder);
@@ -95,19 +97,18 @@ struct marker_sweep {
     char expired[2][MARKER_NAME_BYTES]; /* by is_copy: deleted once a later one is listed; "" = none */
 };
 
-static bool visit_marker(void *self, const char *text, uint64_t bytes, bool is_folder, struct usher_error *err)
+static bool visit_marker(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct marker_sweep *sweep = self;
     struct lineage_marker marker;
     char *expired;
 
-    (void)bytes;
-    if (is_folder || !marker_name_read(text, &marker) || !cluster_id_equals(marker.cluster, sweep->cluster))
+    if (item->is_folder || !marker_name_read(item->name, &marker) || !cluster_id_equals(marker.cluster, sweep->cluster))
         return true;
     expired = sweep->expired[marker.is_copy ? 1 : 0];
     if (expired[0] != '\0' && !delete_file(sweep->store, LINEAGE_FOLDER, expired, err))
         return false;
-    snprintf(expired, MARKER_NAME_BYTES, "%s", marker.at_s <= sweep->until_s ? text : "");
+    snprintf(expired, MARKER_NAME_BYTES, "%s", marker.at_s <= sweep->until_s ? item->name : "");
     return true;
 }
 
@@ -141,7 +142,8 @@ static bool prune_cluster(struct store *store, const struct name_list *list, con
             return false;
         markers.until_s = segments.before == UINT64_MAX ? INT64_MAX : snapshot_time_to_unix(list->names[i].time);
     }
-    return store_object_list(store, LINEAGE_FOLDER, &(struct object_visitor){.self = &markers, .visit = visit_marker},
+    return store_object_list(store, LINEAGE_FOLDER,
+                             &(struct folder_visitor){.prefix = "", .self = &markers, .visit = visit_marker},
                              &store->limits, err);
 }
 

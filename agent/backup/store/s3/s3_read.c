@@ -199,7 +199,8 @@ static bool visit(struct listing *listing, const char *element, bool is_folder, 
     /* Skip the folder's own placeholder, and nested keys from a server that ignores the delimiter. */
     if (name[0] == '\0' || strchr(name, '/') != NULL)
         return true;
-    if (s3_element(element, "Size", value, sizeof value))
+    item.has_size = s3_element(element, "Size", value, sizeof value);
+    if (item.has_size)
         item.bytes = strtoull(value, NULL, 10);
     if (s3_element(element, "LastModified", value, sizeof value))
         (void)utc_time_read(value, &item.modified_s);
