@@ -152,3 +152,14 @@ class AgedLocation:
             "--check": lambda: self.run("snapshot", LOCATION, "--check", "--output=json"),
             "finding the delete of a minute ago": lambda: self.run("changes", f"--from={LOCATION}", "--deletes", f"--data-dir={written.parent}"),
         }
+
+
+class UnsortedLocation(AgedLocation):
+    """Like Storj, it lists the segments, and applies start-after, in the order of their encrypted names."""
+
+    def names_after(self, prefix, after):
+        if prefix != FOLDER:
+            return super().names_after(prefix, after)
+        start = hashlib.sha256(after.encode()).digest() if after else b""
+        encrypted = {hashlib.sha256(name.encode()).digest(): name for name in map(self.segment_name, range(2, self.last + 1))}
+        return [encrypted[key] for key in sorted(encrypted) if key > start]

@@ -3,7 +3,7 @@ import json
 
 import aged_location
 import pytest
-from aged_location import FOLDER, LOCATION, PER_DAY, PER_SNAPSHOT, AgedLocation, empty_snapshot
+from aged_location import FOLDER, LOCATION, PER_DAY, PER_SNAPSHOT, AgedLocation, UnsortedLocation, empty_snapshot
 from bed import Bed
 from bed.restore import Cluster, deploy_fixture  # noqa: F401
 
@@ -13,8 +13,8 @@ def aged_fixture():
     """aged(days) is a new location of that age."""
     bed, locations = Bed("3.6"), []
 
-    def add(days):
-        locations.append(AgedLocation(bed.address(240), empty, days))
+    def add(days, kind=AgedLocation):
+        locations.append(kind(bed.address(240), empty, days))
         return locations[-1]
     try:
         empty = empty_snapshot(bed)
@@ -124,6 +124,15 @@ def test_a_server_that_ignores_start_after_gives_the_same_result(aged):
     expected = write(location, flag)["sha256"]
     location.knows_start_after = False
     assert write(location, flag)["sha256"] == expected
+
+
+def test_a_server_that_does_not_sort_gives_the_same_results(aged):
+    location, target = aged(1, UnsortedLocation), PER_SNAPSHOT + 9
+    assert write(location).get("revision") == location.last
+    for flag in f"--to-revision={target}", f"--to-time={location.time_of(target) + 5}":
+        assert write(location, flag).get("revision") == target
+    assert json.loads(location.run("check-location", LOCATION, f"{aged_location.CLUSTER:x}").stdout)["revision"] == location.last
+    assert json.loads(location.run("snapshot", LOCATION, "--list", "--output=json").stdout)["changes"]["gaps"] == []
 
 
 @pytest.mark.slow

@@ -55,11 +55,9 @@ void timeline_free(struct timeline *timeline)
 struct listing {
     struct timeline *timeline;
     struct cluster_id cluster;
-    uint64_t from, to;   /* the first revisions of the wanted segments, both included */
-    uint64_t until_time; /* ends the listing early, with the first revisions that only later segments have; 0 = never */
-    uint64_t earlier_end, later_end; /* of the segments up to that time; of the first one beyond those. 0 = none */
-    bool joins;                      /* consecutive segments become one entry, which names no file */
-    size_t count;                    /* of the entries that were added */
+    uint64_t from, to; /* the first revisions of the wanted segments, both included */
+    bool joins;        /* consecutive segments become one entry, which names no file */
+    size_t count;      /* of the entries that were added */
     bool has_enough;
 };
 
@@ -97,20 +95,6 @@ static bool join_previous(const struct listing *listing, const struct segment_na
     return true;
 }
 
-static uint64_t last_wanted(const struct listing *listing)
-{
-    return listing->later_end > 0 && listing->later_end < listing->to ? listing->later_end : listing->to;
-}
-
-/* A later segment may only be a duplicate, from a member that read a backlog. */
-static void note_time(struct listing *listing, const struct segment_name *name)
-{
-    if (name->time <= listing->until_time && name->last > listing->earlier_end)
-        listing->earlier_end = name->last;
-    if (listing->later_end <= listing->earlier_end)
-        listing->later_end = name->last > listing->earlier_end ? name->last : 0;
-}
-
 static bool add_segment(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct listing *listing = self;
@@ -118,11 +102,9 @@ static bool add_segment(void *self, const struct folder_item *item, struct usher
 
     if (item->is_folder || !segment_name_read(item->name, &name))
         return true;
-    listing->has_enough |= name.first > last_wanted(listing);
-    if (name.first > last_wanted(listing) || join_previous(listing, &name))
+    listing->has_enough |= name.first > listing->to;
+    if (name.first > listing->to || join_previous(listing, &name))
         return true;
-    if (listing->until_time > 0)
-        note_time(listing, &name);
     listing->count++;
     return append(listing->timeline,
                   &(struct timeline_segment){.cluster = listing->cluster,
@@ -313,10 +295,10 @@ bool backup_select_cluster(struct backup *backup, struct cluster_id cluster, str
 }
 
 /* Widens the window at each end, so that no segment is listed twice. */
-static bool cover(struct backup *backup, uint64_t from, uint64_t to, uint64_t until_time, struct usher_error *err)
+static bool cover(struct backup *backup, uint64_t from, uint64_t to, struct usher_error *err)
 {
     struct listing below = {.cluster = backup->goal.cluster, .from = from};
-    struct listing above = {.cluster = backup->goal.cluster, .until_time = until_time};
+    struct listing above = {.cluster = backup->goal.cluster};
 
     if (from >= backup->tail_from)
         return true;
@@ -332,20 +314,22 @@ static bool cover(struct backup *backup, uint64_t from, uint64_t to, uint64_t un
         return true;
     if (!list_for_goal(backup, &above, err))
         return false;
-    backup->window_end = last_wanted(&above) + 1;
+    backup->window_end = above.to + 1;
     return true;
 }
 
 bool backup_list_revisions(struct backup *backup, uint64_t first, uint64_t last, struct usher_error *err)
 {
-    return cover(backup, timeline_listing_start(first < last ? first : last), last, 0, err);
+    return cover(backup, timeline_listing_start(first < last ? first : last), last, err);
 }
 
 bool backup_list_time(struct backup *backup, struct usher_error *err)
 {
     uint64_t before = timeline_snapshot_before(&backup->timeline, backup->goal.cluster, backup->goal.time);
+    uint64_t after = timeline_snapshot_after(&backup->timeline, backup->goal.cluster, backup->goal.time, before);
 
-    return cover(backup, timeline_listing_start(before), UINT64_MAX, backup->goal.time, err);
+    return cover(backup, timeline_listing_start(before),
+                 after < UINT64_MAX - SEGMENT_REVISIONS_MAX ? after + SEGMENT_REVISIONS_MAX : UINT64_MAX, err);
 }
 
 bool backup_is_fully_listed(const struct backup *backup)

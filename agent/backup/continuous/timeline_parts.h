@@ -58,7 +58,7 @@ USHER_MUST_CHECK bool backup_select_cluster(struct backup *backup, struct cluste
 /* Lists each segment that has the revision `last`, or one from `first` up to it. */
 USHER_MUST_CHECK bool backup_list_revisions(struct backup *backup, uint64_t first, uint64_t last,
                                             struct usher_error *err);
-/* Lists the segments from the last snapshot before the goal's time, up to the first one after that time. */
+/* Lists the segments from the last snapshot before the goal's time, to beyond the first one after it. */
 USHER_MUST_CHECK bool backup_list_time(struct backup *backup, struct usher_error *err);
 /* False if a gap in the timeline may only be a part that is not listed. */
 bool backup_is_fully_listed(const struct backup *backup);

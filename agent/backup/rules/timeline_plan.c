@@ -42,6 +42,20 @@ uint64_t timeline_snapshot_before(const struct timeline *timeline, struct cluste
     return revision;
 }
 
+uint64_t timeline_snapshot_after(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
+                                 uint64_t revision)
+{
+    uint64_t lowest = UINT64_MAX;
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        const struct snapshot_name *name = &timeline->snapshots[i].name;
+        if (is_of(&timeline->snapshots[i], cluster) && name->time > time && name->revision >= revision &&
+            name->revision < lowest)
+            lowest = name->revision;
+    }
+    return lowest;
+}
+
 /* --- clusters ----------------------------------------------------------------------------------------------------- */
 static void extend(struct timeline_extent *extent, uint64_t first, uint64_t last, uint64_t time)
 {

@@ -48,6 +48,7 @@ struct s3 {
     bool is_absent;        /* that response was S3's own for a missing bucket or object. A proxy may send a 404 too */
     bool is_unavailable;   /* that request got no response, or only that of a failing server or a proxy */
     CURLM *downloads;      /* keeps the connection of s3_read() and s3_delete() open; NULL before the first */
+    enum tri is_sorted;    /* the server lists a folder in the order of the names */
     struct s3_write_mode mode;
     struct s3_write write;
 };
@@ -69,7 +70,7 @@ bool s3_write_may_restart(struct s3 *s3); /* see store_write_may_restart() */
 void s3_write_end(struct s3 *s3);
 
 /* --- reading (s3_read.c) ------------------------------------------------------------------------------------------ */
-/* Visits the objects in the order of their names. */
+/* Visits the objects in the server's order. Pages are skipped only after the server has shown that it sorts by name. */
 USHER_MUST_CHECK bool s3_walk(struct s3 *s3, const struct store_location *folder, const struct store_limits *limits,
                               const struct folder_visitor *visitor, struct usher_error *err);
 USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,

@@ -167,6 +167,7 @@ enum {
     TOKEN_BYTES = 4096,
     QUERY_BYTES = 16 * 1024,
     ELEMENT_BYTES = 16 * 1024,
+    SORTED_PROOF_KEYS = 16, /* one random order in 2 * 10^13 ascends that long */
 };
 
 struct listing {
@@ -179,8 +180,33 @@ struct listing {
     char token[TOKEN_BYTES];           /* of the next page (ListObjectsV2) */
     char marker[STORE_PATH_BYTES];     /* the same, for a server that knows only ListObjects (version 1) */
     char last[STORE_PATH_BYTES];       /* the greatest key or common prefix so far */
+    char previous[STORE_PATH_BYTES];   /* the last key of an object */
+    unsigned ascending_count;
+    bool skips_to_start; /* the server was asked to begin after `start` */
     bool is_complete;
 };
+
+/* Storj lists a folder, and applies start-after, in the order of its encrypted names. It does sort the result for a
+ * partial name, so such a listing proves nothing. */
+static void note_order(struct listing *listing, const char *key)
+{
+    if (strcmp(key, listing->previous) < 0)
+        listing->s3->is_sorted = TRI_NO;
+    else if (++listing->ascending_count >= SORTED_PROOF_KEYS && listing->visitor->prefix[0] == '\0' &&
+             listing->s3->is_sorted == TRI_UNKNOWN)
+        listing->s3->is_sorted = TRI_YES;
+    snprintf(listing->previous, sizeof listing->previous, "%s", key);
+}
+
+/* Version 1 ignores start-after, but takes `last` as the marker of its next page. */
+static void skip_to_start(struct listing *listing)
+{
+    if (listing->s3->is_sorted != TRI_YES || strcmp(listing->last, listing->start) >= 0)
+        return;
+    listing->skips_to_start = true;
+    listing->token[0] = listing->marker[0] = listing->previous[0] = '\0';
+    memcpy(listing->last, listing->start, sizeof listing->last);
+}
 
 static bool visit(struct listing *listing, const char *element, bool is_folder, struct usher_error *err)
 {
@@ -189,6 +215,8 @@ static bool visit(struct listing *listing, const char *element, bool is_folder, 
 
     if (!s3_element(element, is_folder ? "Prefix" : "Key", key, sizeof key))
         return usher_error_set(err, "%s lists an object without its key", listing->s3->access.host);
+    if (!is_folder)
+        note_order(listing, key);
     if (strcmp(key, listing->last) > 0)
         memcpy(listing->last, key, sizeof key);
     if (strcmp(key, listing->start) <= 0 || strncmp(key, listing->prefix, strlen(listing->prefix)) != 0 ||
@@ -231,12 +259,14 @@ static bool find_next_page(struct listing *listing, const char *page, struct ush
     bool has_flag = s3_element(page, "IsTruncated", truncated, sizeof truncated);
 
     (void)s3_element(page, "NextContinuationToken", token, sizeof token);
-    listing->is_complete =
-        (has_flag && strcasestr(truncated, "false") != NULL) || folder_visitor_has_enough(listing->visitor);
+    listing->is_complete = (has_flag && strcasestr(truncated, "false") != NULL) ||
+                           (listing->s3->is_sorted == TRI_YES && folder_visitor_has_enough(listing->visitor));
     if (listing->is_complete)
         return true;
     if (!has_flag && token[0] == '\0')
         return incomplete(listing, "the response has no IsTruncated element", err);
+    if (token[0] == '\0' && listing->s3->is_sorted == TRI_NO)
+        return incomplete(listing, "its keys are not in order, and it has no continuation token", err);
     if (token[0] != '\0' ? strcmp(token, listing->token) == 0 : strcmp(listing->last, listing->marker) == 0)
         return incomplete(
             listing, "IsTruncated is true, but neither a continuation token nor a marker leads to the next page", err);
@@ -261,7 +291,7 @@ static void write_query(const struct listing *listing, struct bounded_text *quer
     (void)bounded_text_add_c(query, "&prefix=");
     s3_encode(listing->prefix, "", query);
     s3_encode(listing->visitor->prefix, "", query);
-    if (listing->start[0] != '\0' && listing->token[0] == '\0' && !uses_marker) {
+    if (listing->skips_to_start && listing->token[0] == '\0' && !uses_marker) {
         (void)bounded_text_add_c(query, "&start-after=");
         s3_encode(listing->start, "", query);
     }
@@ -276,6 +306,7 @@ static bool list_page(struct listing *listing, struct usher_error *err)
     const char *page;
     bool is_done;
 
+    skip_to_start(listing);
     write_query(listing, &query);
     request.query = bounded_text_c(&query);
     is_done = s3_execute(listing->s3, &request, listing->folder, listing->limits, &call, err);
@@ -295,7 +326,6 @@ bool s3_walk(struct s3 *s3, const struct store_location *folder, const struct st
     snprintf(listing.prefix, sizeof listing.prefix, "%s%s", folder->path, folder->path[0] != '\0' ? "/" : "");
     if (visitor->after != NULL)
         text_append(listing.start, sizeof listing.start, "", "%s%s", listing.prefix, visitor->after);
-    memcpy(listing.last, listing.start, sizeof listing.last); /* version 1 ignores start-after, but takes a marker */
     for (unsigned page = 0; page < PAGES_MAX && !listing.is_complete; page++)
         if (!list_page(&listing, err))
             return false;

@@ -37,6 +37,9 @@ int timeline_segment_compare(const void *a, const void *b); /* for qsort() */
 uint64_t timeline_listing_start(uint64_t revision);
 /* The revision in the name of the cluster's latest snapshot before `time` (UINT64_MAX = at any time); 0 = none. */
 uint64_t timeline_snapshot_before(const struct timeline *timeline, struct cluster_id cluster, uint64_t time);
+/* The lowest revision from `revision` on among the cluster's snapshots after `time`; UINT64_MAX = none. */
+uint64_t timeline_snapshot_after(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
+                                 uint64_t revision);
 
 /* --- clusters --- */
 /* What the names say about one cluster, gaps included. */
