@@ -217,7 +217,8 @@ const struct command command_table[] = {
                  "# Write the keys of revision 4710 to a new snapshot, without a cluster\n"
                  "etcd-usher snapshot s3://backups/prod --to-revision=4710 --write=before.db",
      .settings = SETTINGS_FOR_SNAPSHOT,
-     .flags = "check list write to-revision to-time from-volume scheduled snapshot-keep snapshot-keep-for output"},
+     .flags = "check list write to-revision to-time from-cluster from-volume scheduled snapshot-keep snapshot-keep-for "
+              "output"},
     {.name = "changes",
      .run = command_admin,
      .admin = &admin_changes_ops,
@@ -234,7 +235,7 @@ const struct command command_table[] = {
                  "# From a backup, with times\n"
                  "etcd-usher changes --prefix=/app/ --from=s3://backups/prod",
      .settings = SETTINGS_FOR_CHANGES,
-     .flags = "prefix from from-revision from-time to-revision to-time deletes keys output"},
+     .flags = "prefix from from-revision from-time to-revision to-time from-cluster deletes keys output"},
     {.name = "undelete",
      .run = command_admin,
      .admin = &admin_undelete_ops,
@@ -251,7 +252,7 @@ const struct command command_table[] = {
                  "# Take one key from a snapshot\n"
                  "etcd-usher undelete /app/config --from=backup.db --overwrite",
      .settings = SETTINGS_FOR_UNDELETE,
-     .flags = "prefix to-revision to-time from overwrite yes dry-run output"},
+     .flags = "prefix to-revision to-time from-cluster from overwrite yes dry-run output"},
     {.name = "restore",
      .run = command_admin,
      .admin = &admin_restore_ops,
@@ -268,7 +269,8 @@ const struct command command_table[] = {
                  "# After a loss of quorum, in the pod that `etcd-usher rescue` names\n"
                  "etcd-usher restore --from-volume",
      .settings = SETTINGS_FOR_RESTORE,
-     .flags = "to-revision to-time from-volume gone allow-older reset-root-password again join cancel yes expect-plan "
+     .flags = "to-revision to-time from-cluster from-volume gone allow-older reset-root-password again join cancel yes "
+              "expect-plan "
               "dry-run output"},
     {.name = "rescue",
      .run = command_admin,
@@ -445,7 +447,7 @@ const struct command command_table[] = {
      .group = jobs,
      .summary = "print what a backup location has of a running cluster, as JSON",
      .description = "List LOCATION, and print the newest revision of the cluster that its files reach, and any other "
-                    "cluster that writes to it. The sidecar runs this with --scheduled, which also records the copies "
+                    "cluster that writes to it. The sidecar runs this with --scheduled, which also records the parent "
                     "of that cluster in LOCATION.",
      .usage = "[FLAGS] LOCATION CLUSTER_ID",
      .examples = "etcd-usher check-location s3://backups/prod cdf818194e3a8c32",

@@ -18,7 +18,7 @@ static bool check(const struct settings *settings, struct store *store, struct u
     if (!location_check(store, &limits, cluster, &finding, err))
         return false;
     if (settings->is_scheduled)
-        location_add_missing_markers(store, &limits, settings->data_dir);
+        location_add_missing_marker(store, &limits, settings->data_dir);
     return json_print_line(stdout, location_finding_new(&finding)) || usher_error_set(err, "cannot print the result");
 }
 

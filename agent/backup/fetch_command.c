@@ -32,8 +32,8 @@ static void print_outcome(const struct timeline_result *result, const char *rese
                 "--restore-from names one snapshot, so the later changes in the segments beside it are not restored. "
                 "To get them, restore %s again with --to-revision=%" PRIu64 "\n",
                 result->base, result->continues_to);
-    if (result->later_copy[0] != '\0')
-        fprintf(stderr, JOB_WARNING_PREFIX "%s\n", result->later_copy);
+    if (result->other_history[0] != '\0')
+        fprintf(stderr, JOB_WARNING_PREFIX "%s\n", result->other_history);
     if (result->is_folded)
         fprintf(stderr, JOB_INFO_PREFIX "restoring revision %" PRIu64 ", the newest change: %s and %zu segments\n",
                 result->revision, result->base, result->segment_count);
@@ -51,18 +51,21 @@ static bool save_origin(const char *path, const struct timeline_result *result, 
     return saved_origin_write(data_dir, (struct cluster_id){0}, &origin, err);
 }
 
-/* The parent reports a failure in one long line, among all that it has observed. A wrong or missing key lasts until
- * the user acts, so it gets a short line of its own, once. */
-static void warn_of_key(enum reason reason)
+/* The parent reports a failure in one long line, among all that it has observed, and may shorten it. A wrong or missing
+ * key and a fork last until the user acts, so each gets a line of its own, once. */
+static void warn_once(enum reason reason, const struct usher_error *err)
 {
     static enum reason warned;
-    struct message message;
+    bool is_of_key = reason == REASON_STORE_KEY_MISSING || reason == REASON_STORE_KEY_WRONG;
+    struct message message = err->message;
 
-    if ((reason != REASON_STORE_KEY_MISSING && reason != REASON_STORE_KEY_WRONG) || reason == warned)
+    if ((!is_of_key && reason != REASON_STORE_AMBIGUOUS) || reason == warned)
         return;
     warned = reason;
-    message_set(&message, "%s", reason_sentence(reason));
-    message_next(&message, "%s", reason_remedy(reason));
+    if (is_of_key) {
+        message_set(&message, "%s", reason_sentence(reason));
+        message_next(&message, "%s", reason_remedy(reason));
+    }
     message_print(stderr, JOB_WARNING_PREFIX, &message, "");
 }
 
@@ -89,7 +92,7 @@ static bool fetch(const struct settings *settings, struct store *store, struct u
     }
     (void)unlink(unfinished);
     if (settings->is_scheduled)
-        warn_of_key(store_result(store)->reason);
+        warn_once(store_result(store)->reason, err);
     return false;
 }
 

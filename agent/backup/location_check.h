@@ -9,4 +9,4 @@
 USHER_MUST_CHECK bool location_check(struct store *store, const struct store_limits *limits, struct cluster_id cluster,
                                      struct location_finding *out, struct usher_error *err);
 /* Call it after a successful check, with the member's data directory. A failed write is only a warning of the job. */
-void location_add_missing_markers(struct store *store, const struct store_limits *limits, const char *data_dir);
+void location_add_missing_marker(struct store *store, const struct store_limits *limits, const char *data_dir);

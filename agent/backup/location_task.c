@@ -12,6 +12,8 @@
 #include "usher/util/utc_time.h"
 
 enum { CHECK_LIMIT_MS = 60 * 1000 };
+/* A poll that ends this long after a listing has begun after it, so it shows every revision that was uploaded. */
+enum { CATCH_UP_MS = 10 * 1000 };
 
 static const struct job check_job = {.command = "check-location", .stall_ms = CHECK_LIMIT_MS + 10 * 1000};
 
@@ -26,9 +28,14 @@ struct location_memory {
     uint64_t expected;     /* `reported` when the job began. Later files may have missed its listing */
     int64_t expected_snapshot_at_s;
 
+    struct location_finding finding; /* of the last listing */
+    int64_t found_at_ms;
+    bool is_unjudged;         /* the local member has not reached its revision yet */
+    uint64_t oldest_revision; /* of the snapshots, before any unexplained loss */
+
     unsigned repairs;
     int64_t repaired_at_ms;
-    struct message loss_warning, writer_warning;
+    struct message loss_warning, history_warning, writer_warning;
 };
 
 static struct location_schedule schedule_of(const struct iteration *iteration)
@@ -48,43 +55,27 @@ static void set_warning(struct message *kept, const struct iteration *iteration,
 }
 
 /* --- other clusters --- */
-static void describe_own_copy(const struct location_finding *finding, struct message *out)
+static void judge_writers(struct location_memory *memory, const struct iteration *iteration)
 {
-    message_seen(out,
-                 "this cluster is a copy: it was restored from the backups of cluster %" PRIx64
-                 ", and the original went on writing. A restore from this location takes the original's data",
-                 finding->copy_of.value);
-    message_next(out, "give this cluster a backup location of its own (chart: snapshots.to). That is urgent if it has "
-                      "taken over from the original. A rehearsal needs none");
-}
-
-static void describe_other_writer(const struct location_finding *finding, struct message *out)
-{
+    const struct location_finding *finding = &memory->finding;
     char time[UTC_TIME_BYTES];
-
-    message_seen(out, "cluster %" PRIx64 " wrote to it at %s. %s", finding->other.value,
-                 utc_time_text(finding->other_wrote_at_s, UTC_MINUTES, time),
-                 finding->is_other_a_copy ? "That is a copy, so a restore takes its data only if it is named"
-                                          : "A restore may be refused until one snapshot is named");
-    message_next(out, "%s", reason_remedy(REASON_STORE_TWO_WRITERS));
-}
-
-static void judge_writers(struct location_memory *memory, const struct iteration *iteration,
-                          const struct location_finding *finding)
-{
-    const struct location_schedule schedule = schedule_of(iteration);
     struct message warning;
 
-    message_set(&warning, "%s", reason_sentence(REASON_STORE_TWO_WRITERS));
-    if (cluster_id_is_known(finding->copy_of)) {
-        describe_own_copy(finding, &warning);
-    } else if (cluster_id_is_known(finding->other) &&
-               location_is_recent(&schedule, ((int64_t)time(NULL) - finding->other_wrote_at_s) * 1000)) {
-        describe_other_writer(finding, &warning);
-    } else {
+    memory->status.is_recovery_blocked =
+        cluster_id_is_known(finding->other) && !cluster_id_equals(finding->recovered, iteration->cluster);
+    if (!cluster_id_is_known(finding->other)) {
         message_clear(&memory->writer_warning);
         return;
     }
+    message_set_reason(&warning, REASON_STORE_TWO_WRITERS);
+    message_seen(&warning, "cluster %" PRIx64 " last wrote to it at %s. A new cluster with --restore-from would ",
+                 finding->other.value, utc_time_text(finding->other_wrote_at_s, UTC_MINUTES, time));
+    if (!cluster_id_is_known(finding->recovered))
+        message_seen(&warning, "wait for --from-cluster");
+    else if (memory->status.is_recovery_blocked)
+        message_seen(&warning, "take the data of cluster %" PRIx64, finding->recovered.value);
+    else
+        message_seen(&warning, "take this cluster's data, as long as it has the last change");
     set_warning(&memory->writer_warning, iteration, REASON_STORE_TWO_WRITERS, "SnapshotLocationHasTwoWriters",
                 &warning);
 }
@@ -109,33 +100,91 @@ static void note_loss(struct location_memory *memory, const struct iteration *it
     memory->repaired_at_ms = now_ms;
     message_set_reason(&warning, REASON_STORE_LOST);
     if (loss.revision == 0)
-        message_seen(&warning, "%.300s has no snapshot of this cluster", iteration->usher->settings->snapshot_to);
+        message_seen(&warning, "%.300s has no usable snapshot of this cluster",
+                     iteration->usher->settings->snapshot_to);
     else
         message_seen(&warning, "revision %" PRIu64 " was saved, and the files reach only revision %" PRIu64,
                      memory->expected, loss.revision);
     set_warning(&memory->loss_warning, iteration, REASON_STORE_LOST, "BackupMissing", &warning);
 }
 
-static void note_finding(struct location_memory *memory, const struct iteration *iteration,
-                         const struct location_finding *finding, int64_t now_ms)
+static void judge_history(struct location_memory *memory, const struct iteration *iteration)
 {
+    const struct settings *settings = iteration->usher->settings;
+    const struct location_schedule schedule = schedule_of(iteration);
+    const struct location_history history = {.earlier_revision = memory->oldest_revision,
+                                             .revision = memory->finding.oldest_revision,
+                                             .age_ms = ((int64_t)time(NULL) - memory->finding.oldest_s) * 1000,
+                                             .keep_for_ms = settings->snapshot_keep_for_ms,
+                                             .keep = settings->snapshot_keep};
+    struct message warning;
+
+    if (history.revision == 0)
+        return;
+    if (!location_has_lost_history(&schedule, &history)) {
+        memory->oldest_revision = history.revision;
+        message_clear(&memory->history_warning);
+        return;
+    }
+    message_set(&warning, "%s", reason_sentence(REASON_STORE_LOST));
+    message_seen(&warning, "its oldest snapshot had revision %" PRIu64 ", and now has %" PRIu64,
+                 history.earlier_revision, history.revision);
+    message_next(&warning, "find out what has deleted the older files, such as a lifecycle rule");
+    set_warning(&memory->history_warning, iteration, REASON_STORE_LOST, "BackupMissing", &warning);
+}
+
+static void note_refusal(struct location_memory *memory, const struct iteration *iteration)
+{
+    struct message warning;
+
+    message_set_reason(&warning, REASON_STORE_UNRESTORABLE);
+    message_seen(&warning, "%s", memory->status.problem);
+    set_warning(&memory->loss_warning, iteration, REASON_STORE_UNRESTORABLE, "BackupNotRestorable", &warning);
+}
+
+/* A cluster that has not changed since its last backup can be restored to any later time. */
+static void note_finding(struct location_memory *memory, const struct iteration *iteration, bool is_idle)
+{
+    const struct location_finding *finding = &memory->finding;
     struct location_status *status = &memory->status;
     bool is_complete = finding->revision >= memory->expected;
 
-    memory->failures = 0;
-    judge_writers(memory, iteration, finding);
+    judge_writers(memory, iteration);
     if (!is_complete && memory->expected_snapshot_at_s != memory->snapshot_at_s) {
         memory->check_at_ms = 0; /* a snapshot has been saved since */
         return;
     }
-    *status = (struct location_status){.state = is_complete ? LOCATION_VERIFIED : LOCATION_INCOMPLETE,
-                                       .checked_at_ms = now_ms,
-                                       .revision = finding->revision,
-                                       .lost_snapshot_at_s = is_complete ? 0 : status->lost_snapshot_at_s};
-    if (is_complete)
+    status->state = is_complete && finding->refusal[0] == '\0' ? LOCATION_VERIFIED : LOCATION_INCOMPLETE;
+    status->checked_at_ms = memory->found_at_ms;
+    status->revision = finding->revision;
+    status->lost_snapshot_at_s = is_complete ? 0 : status->lost_snapshot_at_s;
+    status->oldest_s = finding->oldest_s;
+    status->newest_s = is_idle && status->state == LOCATION_VERIFIED ? (int64_t)time(NULL) : finding->newest_s;
+    memcpy(status->problem, finding->refusal, sizeof status->problem);
+    judge_history(memory, iteration);
+    if (status->state == LOCATION_VERIFIED)
         message_clear(&memory->loss_warning);
+    else if (is_complete)
+        note_refusal(memory, iteration);
     else
-        note_loss(memory, iteration, now_ms);
+        note_loss(memory, iteration, iteration_now_ms(iteration));
+}
+
+/* A backup that is ahead of its cluster has another history, as after a start from older volumes. */
+static void judge_finding(struct location_memory *memory, const struct iteration *iteration)
+{
+    struct location_finding *finding = &memory->finding;
+    uint64_t revision =
+        iteration_is_serving_voter(iteration) ? cluster_view_revision(&iteration->usher->view, iteration->cluster) : 0;
+
+    memory->is_unjudged = revision > 0 && revision < finding->revision;
+    if (memory->is_unjudged && iteration->quorum_read_at_ms < memory->found_at_ms + CATCH_UP_MS)
+        return;
+    if (memory->is_unjudged)
+        snprintf(finding->refusal, sizeof finding->refusal,
+                 "the backup has revision %" PRIu64 ", and the cluster only %" PRIu64, finding->revision, revision);
+    memory->is_unjudged = false;
+    note_finding(memory, iteration, revision == finding->revision);
 }
 
 /* Write-only credentials are a normal setup, so this is no warning. A known loss stands until the next snapshot, and a
@@ -160,7 +209,6 @@ static void schedule_check(struct location_memory *memory, const struct iteratio
 static void follow_check(struct location_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
-    struct location_finding finding;
     struct usher_error err = {0};
     const json_t *result;
     enum job_state state = world->jobs.poll(world->self, &check_job, &result, &err);
@@ -169,8 +217,10 @@ static void follow_check(struct location_memory *memory, const struct iteration 
         return;
     memory->is_checking = false;
     schedule_check(memory, iteration, now_ms);
-    if (state == JOB_DONE && location_finding_read(result, &finding)) {
-        note_finding(memory, iteration, &finding, now_ms);
+    if (state == JOB_DONE && location_finding_read(result, &memory->finding)) {
+        memory->failures = 0;
+        memory->found_at_ms = now_ms;
+        judge_finding(memory, iteration);
         return;
     }
     if (state != JOB_FAILED)
@@ -208,7 +258,7 @@ static bool follow_reports(struct location_memory *memory, const struct iteratio
         memory->snapshot_at_s = last->at_s;
         memory->reported = last->revision;
         if (memory->status.state == LOCATION_INCOMPLETE) {
-            memory->status = (struct location_status){0};
+            memory->status = (struct location_status){.is_recovery_blocked = memory->status.is_recovery_blocked};
             memory->check_at_ms = 0;
             message_clear(&memory->loss_warning);
         }
@@ -218,12 +268,18 @@ static bool follow_reports(struct location_memory *memory, const struct iteratio
     return true;
 }
 
-/* The job takes the children of this cluster for copies, so only a cluster that serves may run it. */
+/* The continuous backup has the warning for this. It lasts even after the cluster has passed the backup's revision. */
+static void note_divergence(struct location_memory *memory, int64_t now_ms)
+{
+    memory->status.state = LOCATION_INCOMPLETE;
+    memory->status.checked_at_ms = now_ms;
+    snprintf(memory->status.problem, sizeof memory->status.problem, "%s", reason_sentence(REASON_TIMELINE_DIVERGED));
+}
+
 static bool may_check(const struct iteration *iteration)
 {
     return iteration_is_listed(iteration) && iteration_is_serving_voter(iteration) && !iteration->is_stopping &&
-           !iteration->state.other_cluster_is_recorded &&
-           !iteration_last_status(iteration)->changes.report.progress.has_diverged;
+           !iteration->state.other_cluster_is_recorded;
 }
 
 static void run_iteration(void *own, const struct iteration *iteration)
@@ -234,6 +290,10 @@ static void run_iteration(void *own, const struct iteration *iteration)
 
     if (memory->is_checking)
         follow_check(memory, iteration, now_ms);
+    else if (has_snapshot && iteration_last_status(iteration)->changes.report.progress.has_diverged)
+        note_divergence(memory, now_ms);
+    else if (memory->is_unjudged)
+        judge_finding(memory, iteration);
     else if (has_snapshot && now_ms >= memory->check_at_ms && may_check(iteration))
         begin_check(memory, iteration, now_ms);
 }
@@ -243,7 +303,8 @@ static void report(const void *own, struct report *out)
     const struct location_memory *memory = own;
 
     out->status.location = memory->status;
-    out->location_loss_warning = &memory->loss_warning;
+    out->location_loss_warning =
+        memory->loss_warning.text[0] != '\0' ? &memory->loss_warning : &memory->history_warning;
     out->location_writer_warning = &memory->writer_warning;
 }
 

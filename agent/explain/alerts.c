@@ -28,6 +28,7 @@ static const struct alert {
     {"EtcdNodeHasQuorum", "losing one node would cost the quorum", CLUSTER_STATUS},
     {"EtcdSnapshotOld", "the last scheduled snapshot is older than twice the interval, or there is none",
      CLUSTER_STATUS},
+    {"EtcdRestoreBlocked", "a restore would fail, ask for a cluster, or take the data of another one", CLUSTER_STATUS},
     {"EtcdContinuousBackupBehind", "the continuous backup lacks recent writes", CLUSTER_STATUS},
     {"EtcdAlarmActive", "etcd rejects writes because of an alarm", CLUSTER_STATUS},
     {"EtcdSplitBrain", "a second cluster also accepts writes", CLUSTER_STATUS},

@@ -111,6 +111,7 @@ static bool list_backup(struct listing *listing, const char *location, struct ti
     request.limits = &listing->limits;
     if (!store_open_argument(location, settings, &request.store, err))
         return false;
+    snapshot_set_own_cluster(listing->admin, request.store, listing->admin->facts.cluster);
     is_listed = timeline_replay(&request, settings->history.start, listing->scratch.directory, sink, &start, err);
     if (start.is_later)
         admin_print(listing->admin, "warning: this cluster's backup begins after --from-time. If a restore created the "
@@ -131,8 +132,7 @@ static bool list_across_compaction(struct listing *listing, const struct snapsho
     uint64_t to = admin->settings->history.to.revision,
              last = to != 0 && to < history->revision ? to : history->revision;
     const struct timeline_request request = {.target.revision = last < history->compacted ? last : history->compacted,
-                                             .cluster = admin->facts.cluster,
-                                             .reads_only_cluster = true};
+                                             .reads_only_own_cluster = true};
 
     if (!list_backup(listing, admin->settings->snapshot_to, request, sink, err)) {
         usher_error_wrap(err, "etcd has compacted its history up to revision %" PRIu64, history->compacted);
@@ -150,12 +150,10 @@ static bool list_across_compaction(struct listing *listing, const struct snapsho
 static bool list_by_time(struct listing *listing, const struct change_sink *sink, struct usher_error *err)
 {
     struct admin_command *admin = listing->admin;
-    struct timeline_request request = {.target = admin->settings->history.to};
+    const struct timeline_request request = {.target = admin->settings->history.to, .prefers_own_cluster = true};
 
     admin_poll(admin);
-    request.cluster = admin->facts.cluster;
-    request.prefers_cluster = cluster_id_is_known(request.cluster);
-    if (!request.prefers_cluster)
+    if (!cluster_id_is_known(admin->facts.cluster))
         admin_print(admin, "warning: etcd did not report its cluster ID, so the backup is chosen as for a restore");
     return list_backup(listing, admin->settings->snapshot_to, request, sink, err);
 }

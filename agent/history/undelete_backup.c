@@ -5,6 +5,7 @@
 #include "history_source.h"
 #include "undelete_parts.h"
 #include "usher/backup/fold/snapshot_history.h"
+#include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/member/join/observe.h"
 
 static bool is_over(void *self, struct usher_error *err)
@@ -39,11 +40,13 @@ static bool fetch(struct undelete *run, const char *from, struct store_limits li
                   struct usher_error *err)
 {
     const struct settings *settings = run->admin->settings;
-    struct timeline_request request = {.limits = &limits, .target = settings->history.to, .cluster = run->cluster};
+    struct timeline_request request = {.limits = &limits, .target = settings->history.to, .prefers_own_cluster = true};
     bool is_fetched;
 
     if (!store_open_argument(from, settings, &request.store, err))
         return false;
+    snapshot_set_own_cluster(run->admin, request.store, run->cluster);
+    observe_discard_record(&run->admin->usher);
     is_fetched = timeline_fetch(&request, path, &run->source, err);
     if (!is_fetched)
         run->reason = store_result(request.store)->reason;
@@ -56,7 +59,7 @@ static bool check_cluster(struct undelete *run, struct usher_error *err)
 {
     struct usher *usher = &run->admin->usher;
     struct cluster_id theirs = run->source.cluster;
-    bool is_ours = cluster_id_is_known(theirs) && cluster_id_equals(theirs, run->cluster);
+    bool is_ours = run->source.is_own_history || cluster_id_equals(theirs, run->cluster);
 
     if (!is_ours && cluster_id_is_known(theirs)) {
         observe_record(usher);
@@ -99,8 +102,8 @@ static bool read_copy(struct undelete *run, const char *from, const char *path, 
         return false;
     if (run->source.skipped[0] != '\0')
         admin_print(admin, "warning: a segment is unusable, so other files take its place: %s", run->source.skipped);
-    if (run->source.later_copy[0] != '\0')
-        admin_print(admin, "warning: %s", run->source.later_copy);
+    if (run->source.other_history[0] != '\0')
+        admin_print(admin, "warning: %s", run->source.other_history);
     if (run->source.ends_before_target[0] != '\0')
         admin_print(admin, "warning: %s", run->source.ends_before_target);
     fold.revision = run->source.revision;

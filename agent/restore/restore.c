@@ -402,6 +402,7 @@ static enum usher_exit run_restore(struct admin_command *admin, struct usher_err
     run->facts.allows_older = settings->restore.allows_older;
     run->facts.joins = settings->restore.joined_cluster;
     run->facts.is_again = settings->restore.is_again;
+    run->facts.named_cluster = settings->history.cluster;
     run->facts.to_revision = settings->history.to.revision;
     run->facts.has_target = settings->history.to.revision > 0 || settings->history.to.time_ms > 0;
     run->facts.mode = settings->operand_count > 0 ? RESTORE_FROM_SNAPSHOT

@@ -30,12 +30,6 @@ static bool name_source(struct restore_run *run, const char *location, struct us
     return true;
 }
 
-/* Without a quorum, this cluster may have been recovered elsewhere, and the user may want that data back. */
-static struct cluster_id running_cluster(const struct restore_run *run)
-{
-    return restore_has_quorum(&run->facts) ? run->admin->usher.record.cluster : (struct cluster_id){0};
-}
-
 static bool open_store(struct restore_run *run, struct usher_error *err)
 {
     const struct store_limits limits = snapshot_limits(run->admin, admin_timeout(run->admin));
@@ -43,6 +37,7 @@ static bool open_store(struct restore_run *run, struct usher_error *err)
 
     if (!snapshot_open_location(run->admin, &run->store, err))
         return false;
+    snapshot_set_own_cluster(run->admin, run->store, (struct cluster_id){0});
     /* A target does not depend on which snapshot is the newest. */
     if (!store_find_newest(run->store, &limits, newest, err) &&
         !(run->facts.has_target && store_result(run->store)->reason == REASON_STORE_AMBIGUOUS))
@@ -214,7 +209,6 @@ void restore_list_backups(struct restore_run *run)
         return;
     }
     store_location_format(store_location(scheduled), text);
-    store_set_running_cluster(scheduled, running_cluster(run));
     if (strcmp(text, run->folder) != 0 && !list_location(run, scheduled, text))
         add_uploaded_changes(run, text);
     store_close(scheduled);
@@ -278,7 +272,7 @@ static bool fetch_from_location(struct restore_run *run, const struct store_limi
     if (strstr(settings->restore.expected, "-" RESTORE_PLAN_LIVE ".") != NULL &&
         may_read_cluster(run, run->admin->usher.record.cluster))
         return read_cluster(run, limits, path, err);
-    store_set_running_cluster(run->store, running_cluster(run));
+    store_set_own_cluster(run->store, restore_target_cluster(&run->admin->usher.record), &run->admin->usher.record);
     /* A newer snapshot may have arrived in the folder since it was listed. */
     if (timeline_fetch(&request, path, &run->history, err))
         return name_source(run, run->history.base, err);

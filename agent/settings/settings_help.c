@@ -27,6 +27,7 @@ static const struct flag_help {
     {"cancel", "cancel a restore whose members are still stopping"},
     {"new-volume", "the pod will get a new volume: do not check the free space on its present one"},
     {"expect-plan", "refuse unless the JSON field `plan` still equals ID"},
+    {"from-cluster", "read the history of this cluster from a backup location that has several"},
     {"to-revision", "use the keys as they were at revision N, including the changes of that revision"},
     {"to-time", "use the keys as they were just before TIME, such as 2026-12-31T23:59:00Z; needs continuous backup"},
     {"from-revision", "start the list at revision N"},

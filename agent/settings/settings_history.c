@@ -25,6 +25,12 @@ bool set_from_revision(struct settings *settings, const char *text, struct usher
     return parse_revision(text, &settings->history.start.revision, err);
 }
 
+bool set_from_cluster(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return (id_from_hex(text, &settings->history.cluster.value) && cluster_id_is_known(settings->history.cluster)) ||
+           usher_error_set(err, "a cluster ID in hex, as `etcd-usher snapshot LOCATION --list` shows it");
+}
+
 bool set_to_revision(struct settings *settings, const char *text, struct usher_error *err)
 {
     return parse_revision(text, &settings->history.to.revision, err);
@@ -96,11 +102,27 @@ static void check_range(const struct settings *settings, struct usher_error *pro
         settings_problem(problems, "--from-time is later than --to-time");
 }
 
+/* Returns what the command lacks in order to read a backup location; NULL = nothing. */
+static const char *missing_location(enum settings_command command, const struct settings *settings)
+{
+    const struct history_settings *history = &settings->history;
+
+    if (command == SETTINGS_FOR_SNAPSHOT)
+        return settings->only_checks || history->write_to[0] != '\0' ? NULL : "--check or --write";
+    if (command == SETTINGS_FOR_UNDELETE || command == SETTINGS_FOR_CHANGES)
+        return history->from[0] != '\0' && strcmp(history->from, "-") != 0 ? NULL : "--from=LOCATION";
+    if (command == SETTINGS_FOR_RESTORE)
+        return settings->operand_count > 0 && strcmp(settings->operands[0], "-") != 0 ? NULL : "a backup location";
+    return NULL;
+}
+
 void check_history(enum settings_command command, const struct settings *settings, struct usher_error *problems)
 {
     const struct history_settings *history = &settings->history;
     const char *target = history->to.revision != 0 ? "--to-revision" : history->to.time_ms != 0 ? "--to-time" : NULL;
 
+    if (cluster_id_is_known(history->cluster) && missing_location(command, settings) != NULL)
+        settings_problem(problems, "--from-cluster needs %s", missing_location(command, settings));
     if (command == SETTINGS_FOR_SNAPSHOT)
         check_snapshot(settings, target, problems);
     if (command == SETTINGS_FOR_RESTORE && target != NULL)

@@ -5,6 +5,7 @@
 
 bool set_from_time(struct settings *settings, const char *text, struct usher_error *err);
 bool set_from_revision(struct settings *settings, const char *text, struct usher_error *err);
+bool set_from_cluster(struct settings *settings, const char *text, struct usher_error *err);
 bool set_to_revision(struct settings *settings, const char *text, struct usher_error *err);
 bool set_to_time(struct settings *settings, const char *text, struct usher_error *err);
 bool set_snapshot_changes(struct settings *settings, const char *text, struct usher_error *err);

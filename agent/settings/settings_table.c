@@ -374,6 +374,7 @@ const struct setting settings_table[] = {
     {"from-revision", {NULL}, CUSTOM(set_from_revision), NULL, "N", FOR_CHANGES},
     {"from-time", {NULL}, CUSTOM(set_from_time), NULL, "TIME", FOR_CHANGES},
     {"from", {NULL}, TEXT(history.from), NULL, "SOURCE", FOR_HISTORY},
+    {"from-cluster", {NULL}, CUSTOM(set_from_cluster), NULL, "ID", FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY | FOR_FETCH},
     {"write", {NULL}, TEXT(history.write_to), NULL, "FILE", FOR_SNAPSHOT},
     {"overwrite", {NULL}, SWITCH(history.overwrites), "false", NULL, FOR_UNDELETE},
     {"keys", {NULL}, SWITCH(history.lists_keys), "false", NULL, FOR_CHANGES},

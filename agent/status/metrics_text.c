@@ -333,6 +333,15 @@ static const struct metric metrics[] = {
      "Total number of scheduled snapshots that this agent has taken."},
     {"snapshot_failures_total", "snapshots.failures", write_count,
      "Total number of scheduled snapshots that this agent has failed to take."},
+    {"backup_oldest_timestamp_seconds", "snapshots.location.oldest_restorable_at", write_gauge,
+     "Oldest time to which this cluster's backup can be restored, in Unix seconds. NaN if the location was not "
+     "listed."},
+    {"backup_newest_timestamp_seconds", "snapshots.location.newest_restorable_at", write_gauge,
+     "Newest time to which this cluster's backup could be restored at the last listing, in Unix seconds. NaN if the "
+     "location was not listed."},
+    {"backup_restore_blocked", "snapshots.location.is_restore_blocked", write_gauge,
+     "1 if a restore from the backup location would fail, ask for a cluster, or take another cluster's data, otherwise "
+     "0. NaN if the location was not listed."},
     {"changes_revision", "snapshots.changes.restorable_revision", write_count,
      "Highest revision to which the continuous backup can restore the cluster. 0 if none is known. Absent without "
      "--snapshot-changes."},

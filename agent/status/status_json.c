@@ -300,12 +300,16 @@ static json_t *location_object(const struct location_status *location, int64_t n
     static const char *const states[] = {
         [LOCATION_UNVERIFIED] = "unverified", [LOCATION_VERIFIED] = "verified", [LOCATION_INCOMPLETE] = "incomplete"};
     bool is_listed = location->state != LOCATION_UNVERIFIED;
+    bool is_blocked = location->state == LOCATION_INCOMPLETE || location->is_recovery_blocked;
     json_t *value = json_object();
 
     put(&value, "state", json_string(states[location->state]));
     put(&value, "age_seconds", is_listed ? seconds_since(location->checked_at_ms, now_ms) : json_null());
     put(&value, "revision", count_if(is_listed, location->revision));
     put(&value, "problem", text_or_null(location->problem));
+    put(&value, "oldest_restorable_at", count_if(is_listed && location->oldest_s > 0, (uint64_t)location->oldest_s));
+    put(&value, "newest_restorable_at", count_if(is_listed && location->newest_s > 0, (uint64_t)location->newest_s));
+    put(&value, "is_restore_blocked", is_listed || is_blocked ? json_boolean(is_blocked) : json_null());
     return value;
 }
 

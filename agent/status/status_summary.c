@@ -5,6 +5,7 @@
 #include "usher/reasons/reason.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/message.h"
+#include "usher/util/utc_time.h"
 
 enum { CLIENTS_SHOWN = 8, LIST_OLD_SECONDS = 10, NOT_STARTED_SECONDS = 30 };
 
@@ -341,11 +342,15 @@ static void print_location(const json_t *location, const struct summary_sink *si
     json_int_t revision = value_count(location, "revision");
     double age_s = value_seconds(location, "age_seconds");
     const char *problem = json_get_text(location, "problem");
-    char age[32];
+    json_int_t oldest_s = value_count(location, "oldest_restorable_at");
+    json_int_t newest_s = value_count(location, "newest_restorable_at");
+    char age[32], oldest[UTC_TIME_BYTES], newest[UTC_TIME_BYTES];
 
     write_age(age_s < INT32_MAX ? (json_int_t)age_s : -1, age);
     if (json_text_is(location, "state", "verified"))
         summary_printf(sink, "location", TONE_PLAIN, "verified %s ago, up to revision %lld", age, revision);
+    else if (json_text_is(location, "state", "incomplete") && problem != NULL)
+        summary_printf(sink, "location", TONE_BAD, "incomplete: %s", problem);
     else if (json_text_is(location, "state", "incomplete") && revision > 0)
         summary_printf(sink, "location", TONE_BAD, "incomplete: %s ago, its files reached only revision %lld", age,
                        revision);
@@ -353,6 +358,9 @@ static void print_location(const json_t *location, const struct summary_sink *si
         summary_printf(sink, "location", TONE_BAD, "incomplete: %s ago, it had no snapshot of this cluster", age);
     else if (json_is_object(location))
         summary_printf(sink, "location", TONE_PLAIN, "unverified: %s", problem != NULL ? problem : "not listed yet");
+    if (oldest_s > 0 && newest_s > 0)
+        summary_printf(sink, "history", TONE_PLAIN, "restorable from %s to %s",
+                       utc_time_text(oldest_s, UTC_RFC3339, oldest), utc_time_text(newest_s, UTC_RFC3339, newest));
 }
 
 static void print_snapshots(const struct display *display, const json_t *status, const struct summary_sink *sink)

@@ -1,5 +1,6 @@
-# The flags of the commands that read a backup: the moment in its history, and its private key.
+# The flags of the commands that read a backup: the cluster, the moment in its history, and its private key.
 moment='' # --to-revision=N or --to-time=TIME
+from_cluster='' # --from-cluster=ID
 key_file=''
 
 moment_help() {
@@ -9,6 +10,7 @@ moment_help() {
                                2026-12-31T23:59:00Z; needs continuous backup
 TEXT
 }
+from_cluster_help() { say '  --from-cluster ID            the cluster whose backups are read, if the location has several'; }
 decryption_key_help() { say '  --decryption-key FILE        the age private key of an encrypted backup; - is standard input'; }
 
 require_revision() { # FLAG VALUE
@@ -24,6 +26,7 @@ backup_option() { # FLAG VALUE
             [ -z "$moment" ] || [ "${moment%%=*}" = "$1" ] || usage_error "--to-revision and --to-time cannot be combined."
             moment=$1=$2
             ;;
+        --from-cluster) from_cluster=$1=$2; [ -n "$2" ] || usage_error "$1 needs a value." ;;
         --decryption-key) key_file=$2; [ -n "$2" ] || usage_error "$1 needs a value." ;;
         *) target_flag "$@" ;;
     esac

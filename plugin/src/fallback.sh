@@ -114,7 +114,7 @@ restore_old_pods() {
     state='Nothing was changed.' answer=''
     progress "preparing the restore of $to_set"
     [ -z "$action$reset_password" ] || needs_newer_agent "$action$reset_password"
-    [ -z "$moment$key_file" ] || needs_newer_agent "$(backup_flag_name)"
+    [ -z "$(backup_flag_name)" ] || needs_newer_agent "$(backup_flag_name)"
     say "$old_pod runs the first release of etcd-usher, so the old restore method is used. It scales $to_set to 0 and changes its pod template."
     say "It has fewer checks, and does not bring the old cluster back if the restore fails. To avoid it, upgrade etcd-usher in all pods first."
     { replicas=$(statefulset_field target '{.spec.replicas}') && begun=$(statefulset_field target '{.metadata.annotations.etcd-usher\.io/restoring}'); } ||

@@ -5,6 +5,7 @@ history_source_help() {
     cat <<'TEXT'
   --from SNAPSHOT              read a backup: a local file, s3://BUCKET/PREFIX, or file:/PATH
 TEXT
+    from_cluster_help
     decryption_key_help
 }
 
@@ -98,7 +99,7 @@ knows_command() { run_in_either_container "$1" "$command" --help; } # POD
 # Runs the agent's command of the same name, like call_agent. Without --from, the agent may read the location of the scheduled backups.
 call_history() { # FLAGS...
     local credentials=''
-    set -- "$@" ${history_flags[@]+"${history_flags[@]}"} ${moment:+"$moment"} ${key_file:+--decryption-key=-}
+    set -- "$@" ${history_flags[@]+"${history_flags[@]}"} ${from_cluster:+"$from_cluster"} ${moment:+"$moment"} ${key_file:+--decryption-key=-}
     [ ${#operands[@]} -eq 0 ] || set -- "$@" -- "${operands[0]}"
     if [ -n "$history_source" ] && ! is_location "$history_source"; then
         say "uploading $history_source to $pod"

@@ -82,7 +82,8 @@ exec_restore() { kubectl_target exec -i "$pod" -c "$container" -- etcd-usher res
 # The pods may hold older credentials than their Secret.
 ask_with_source() { # FLAGS...
     local keys
-    set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"} ${reset_password:+"$reset_password"} ${moment:+"$moment"} ${key_file:+--decryption-key=-}
+    set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"} ${reset_password:+"$reset_password"}
+    set -- "$@" ${from_cluster:+"$from_cluster"} ${moment:+"$moment"} ${key_file:+--decryption-key=-}
     progress "waiting for the checks of etcd-usher in $pod"
     case $what in
         '') call_restore "$@" "${action:---from-volume}${join_id:+=$join_id}" </dev/null ;;
@@ -236,7 +237,7 @@ check_in_helper_pod() {
         ask_with_source --dry-run >/dev/null || fail "no response from etcd-usher in $pod: $answer_text"
         [ "$(answer_word snapshot_ok)" = true ] || { say "$answer_text"; fail "the $command was refused ($(answer_word reason)). Nothing was changed." 3; }
         say "The snapshot is intact, and this etcd version can restore it. The members will be checked once their pods run."
-    elif [ -n "$moment$key_file" ]; then
+    elif [ -n "$(backup_flag_name)" ]; then
         needs_newer_agent "$(backup_flag_name)"
     fi
     delete_helper_pod

@@ -38,6 +38,7 @@ examples:
 flags:
   --from SNAPSHOT              the snapshot to restore; --context selects the Kubernetes cluster
 $(moment_help)
+$(from_cluster_help)
 $(decryption_key_help)
 $(restore_common_help)
 TEXT
@@ -102,11 +103,14 @@ check_restore_flags() {
         *) fail "use only one of --from, --join, --wait and --cancel" 2 ;;
     esac
     [ -z "$reset_password" ] || [ -z "$action" ] || fail "--reset-root-password cannot be combined with $action, which restores no data itself" 2
-    [ -z "$moment$key_file" ] || [ -n "$what" ] || fail "$(backup_flag_name) cannot be combined with $action, which reads no backup. Give it to the command with --from" 2
+    [ -z "$(backup_flag_name)" ] || [ -n "$what" ] || fail "$(backup_flag_name) cannot be combined with $action, which reads no backup. Give it to the command with --from" 2
     case $what in '' | s3://* | file:/*) ;; *) [ -f "$what" ] || fail "$what: no such file. Specify a local snapshot file, s3://BUCKET/PREFIX, or file:/PATH in the pods" 2 ;; esac
     read_decryption_key
     to=$(current_context) || exit
 }
 
 # Prints a given flag that an older agent does not know, or nothing.
-backup_flag_name() { if [ -n "$moment" ]; then say "${moment%%=*}"; else say "${key_file:+--decryption-key}"; fi; }
+backup_flag_name() {
+    local flag=${moment:-${from_cluster:-${key_file:+--decryption-key}}}
+    say "${flag%%=*}"
+}

@@ -23,6 +23,7 @@ examples:
 
 flags:
   -y, --yes                    overwrite FILE without asking
+$(from_cluster_help)
 $(decryption_key_help)
 
 $(shared_help 'the only one that runs etcd-usher')
@@ -43,6 +44,7 @@ snapshot_command() {
     state='Nothing was changed.' location=${2:-}
     case $location in s3://*) ;; - | *://*) usage_error "\"$location\" is neither a file, s3://BUCKET/PREFIX nor file:DIR." ;; esac
     [ -z "$key_file" ] || [ "$1" = verify ] || usage_error "snapshot $1 needs no private key: --decryption-key is only for verify."
+    [ -z "$from_cluster" ] || { [ "$1" = verify ] && is_location "${location:-file:}"; } || usage_error "--from-cluster is only for verify, with a backup location."
     read_decryption_key
     if is_location "$location"; then
         "${1}_in_location"
@@ -119,10 +121,10 @@ enter_for_location() {
 }
 
 # Uses the credentials that are in the Secret now, as a restore does: those that the pod started with may be write-only.
-read_location() { # FLAG
+read_location() { # FLAGS...
     local keys=''
     case $location in s3://*) keys=$(current_s3_credentials) || keys='' ;; esac
-    call_agent snapshot "$location" "$1" ${keys:+--s3-credentials=-} ${key_file:+--decryption-key=-} < <(print_decryption_key; say "$keys") || agent_failed "$state"
+    call_agent snapshot "$location" "$@" ${keys:+--s3-credentials=-} ${key_file:+--decryption-key=-} < <(print_decryption_key; say "$keys") || agent_failed "$state"
     result=$answer
 }
 
@@ -140,7 +142,9 @@ list_in_location() {
             for (i in columns) if ((row[i] = json["snapshots." n "." columns[i]]) == "") row[i] = "-"
             bytes = json["snapshots." n ".bytes"] + 0
             printf format, row[1], row[2], (bytes < 1e6 ? sprintf("%.1f kB", bytes / 1e3) : sprintf("%.1f MB", bytes / 1e6)), row[3], row[4]
+            if (json["snapshots." n ".is_copy"] == "true") copies[row[3]] = 1
         }
+        for (i in copies) print "Cluster " i " is a copy: the cluster that it was restored from went on running."
         if (json["truncated"] == "true") print "The list is truncated: older snapshots may be missing."
         format = "%-10s  %12s  %12s  %-16s  %-24s  %s\n"
         ranges = json["changes.ranges.#"] + 0; gaps = json["changes.gaps.#"] + 0
@@ -157,8 +161,9 @@ verify_in_location() {
     local warning
     enter_for_location
     [ -z "$key_file" ] || has_command undelete || needs_newer_agent --decryption-key # both came with the same release
+    [ -z "$from_cluster" ] || ! is_first_release || needs_newer_agent --from-cluster
     is_first_release && { check_in_old_pod "$location"; return; }
-    read_location --check
+    read_location --check ${from_cluster:+"$from_cluster"}
     say "$(json_field "$answer" place): $(json_field "$answer" bytes) bytes, SHA-256 $(json_field "$answer" sha256)"
     case $(json_field "$answer" reason) in
         snapshot-verified) say "The snapshot is intact." ;;

@@ -7,6 +7,7 @@ import charts
 import pytest
 from alert_rules import alert_names, expect_alerts, fired, scrape
 from bed import Bed, call
+from bed.bed import USHER
 from bed.client import encode
 from bed.certificate_chain import Certificate, mount, use_tls
 from bed.disks import STALLED_MS, metric, slow_disk, writes_to
@@ -130,6 +131,18 @@ def test_the_backup_store_fails(cluster):
     wait_until(lambda: metric(pod, "changes_lag_seconds") > 60, "the lag exceeds a minute", 120, 1)
     behind = expect_alerts([pod], "EtcdSnapshotOld", "EtcdContinuousBackupBehind")
     assert not fired([healthy] + [behind] * 4 + [healthy] * 5), "a short failure raises nothing"
+
+
+def test_another_cluster_has_written_to_the_backup_location(cluster):
+    folder = cluster.folder / "backups"
+    folder.mkdir()
+    [pod], [stranger] = cluster.set(1), grow(cluster.set(1, "east"))
+    pod.env_extra |= {"USHER_SNAPSHOT_TO": f"file:{folder}", "USHER_SNAPSHOT_EVERY": "40s"}
+    put(grow([pod])[0], "ours")
+    put(stranger, "theirs")
+    charts.output_of(USHER, "snapshot", f"file:{folder}", f"--endpoints=http://{stranger.client}")
+    wait_until(lambda: metric(pod, "backup_restore_blocked") == 1, "the agent has listed the location", every=1)
+    expect_alerts([pod], "EtcdRestoreBlocked")
 
 
 def test_the_database_fills_up(cluster):

@@ -30,7 +30,8 @@ static struct store_limits limits = {.deadline = {INT64_MAX}};
 
 static bool write_once(struct store *store, unsigned attempt, const char *more_bytes, struct usher_error *err)
 {
-    const struct snapshot_name name = {snapshot_time_from_unix(time(NULL) + attempt), 7, {0xc1}, SNAPSHOT_PLAIN};
+    const struct snapshot_name name = {
+        snapshot_time_from_unix(time(NULL) + attempt), 7, {0xc1}, .encoding = SNAPSHOT_PLAIN};
     char piece[PIECE_BYTES];
     struct stat file;
     ssize_t bytes;

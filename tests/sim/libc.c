@@ -2,6 +2,7 @@
  * killed at each fsync, a killed task loses its file locks, and reading a directory can fail. */
 #include <dlfcn.h>
 #include <errno.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -25,6 +26,16 @@ int clock_gettime(clockid_t clock, struct timespec *out)
     out->tv_sec = sim_now_ms() / 1000 + (clock == CLOCK_REALTIME ? EPOCH_S : 0);
     out->tv_nsec = sim_now_ms() % 1000 * 1000000;
     return 0;
+}
+
+/* The kernel dates a snapshot in real time. */
+int fstatat(int directory_fd, const char *restrict name, struct stat *restrict out, int flags)
+{
+    int result = (int)syscall(SYS_newfstatat, directory_fd, name, out, flags);
+
+    if (result == 0 && strncmp(name, "etcd-", strlen("etcd-")) == 0)
+        out->st_mtime = 0;
+    return result;
 }
 
 time_t time(time_t *out)

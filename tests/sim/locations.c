@@ -82,7 +82,7 @@ enum job_state locations_poll_check(int slot, json_t **out_result, struct usher_
     if (is_checked && sim_counts.failed_listings != failed_listings)
         rules_broken("R12: slot %d takes a listing that failed halfway for a complete one", slot);
     if (is_checked)
-        location_add_missing_markers(store, &limits, settings->data_dir);
+        location_add_missing_marker(store, &limits, settings->data_dir);
     store_close(store);
     if (!is_checked)
         return JOB_FAILED;
@@ -169,6 +169,7 @@ void locations_tick(void)
 /* After a split brain, a restore is right to ask which cluster is meant. */
 void locations_check_restore(const struct sim_set *site)
 {
+    static const struct set_record no_record;
     const struct store_limits limits = {.deadline = deadline_never()};
     int slot = backup_rules_serving_slot(site);
     char newest[STORE_TEXT_BYTES];
@@ -179,6 +180,7 @@ void locations_check_restore(const struct sim_set *site)
     if (slot < 0 || !is_verified(slot) || sim_counts.split_brains > 0)
         return;
     store = open_store(backups_location(site));
+    store_set_own_cluster(store, sim_pods.of[slot].published->cluster, &no_record);
     if (!store_find_newest(store, &limits, newest, &err))
         rules_broken("R12: slot %d has verified its location, and a restore of it is refused: %s", slot, err.text);
     store_close(store);

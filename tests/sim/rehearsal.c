@@ -85,7 +85,6 @@ static bool warns(const struct sim_set *site)
     return false;
 }
 
-/* Until production's warning, no file tells the rehearsal from a recovery. */
 void rehearsal_begin(const struct sim_set *site)
 {
     const struct backup *backups[BACKUPS_MAX];

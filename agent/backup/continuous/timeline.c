@@ -67,22 +67,24 @@ static bool resolve_time(struct backup *backup, struct usher_error *err)
 static struct timeline_choice choose_cluster(const struct backup *backup, uint64_t first)
 {
     const struct timeline_request *request = &backup->request;
-    struct timeline_choice newest;
+    const struct store *store = request->store;
+    bool is_named = cluster_id_is_known(store->reader.named);
+    struct cluster_id latest;
 
     if (backup->is_single)
         return (struct timeline_choice){.cluster = backup->timeline.snapshots[0].name.cluster};
-    if (request->reads_only_cluster)
-        return (struct timeline_choice){.cluster = request->cluster};
+    if (request->reads_only_own_cluster)
+        return (struct timeline_choice){.cluster = store->reader.own};
+    latest = store->choice.latest->id;
     if (request->target.revision > 0)
-        return timeline_choose_by_revision(&backup->timeline, request->target.revision, request->cluster);
+        return timeline_choose_by_revision(&backup->timeline, request->target.revision,
+                                           request->prefers_own_cluster && !is_named ? store->reader.own
+                                                                                     : store->reader.named);
     if (request->target.time_ms > 0)
-        return timeline_choose_by_time(&backup->timeline, backup->goal.time, request->cluster);
-    if (request->prefers_cluster && timeline_snapshot_before(&backup->timeline, request->cluster, UINT64_MAX) > 0)
-        return (struct timeline_choice){.cluster = request->cluster};
-    newest = timeline_choose_newest(&backup->timeline);
-    return first == 0 || cluster_id_is_known(newest.rival)
-               ? newest
-               : timeline_choose_by_revision(&backup->timeline, first, newest.cluster);
+        return timeline_choose_by_time(&backup->timeline, backup->goal.time, latest);
+    if (first > 0)
+        return timeline_choose_by_revision(&backup->timeline, first, latest);
+    return (struct timeline_choice){.cluster = latest};
 }
 
 /* `first` is the revision at which a replay starts, or 0. */
@@ -96,8 +98,7 @@ static bool resolve(struct backup *backup, uint64_t first, struct usher_error *e
     choice = choose_cluster(backup, first);
     if (cluster_id_is_known(choice.rival))
         return backup_refuse_rivals(backup, choice, err);
-    if (!backup_select_cluster(backup, choice.cluster, err))
-        return false;
+    backup_select_cluster(backup, choice.cluster);
     goal->is_minimum = !backup_has_target(backup);
     goal->revision =
         goal->is_minimum ? timeline_extent_of(&backup->timeline, goal->cluster).newest : request->target.revision;
@@ -279,9 +280,8 @@ bool timeline_fetch(const struct timeline_request *request, const char *path, st
         read_time(backup);
         if (path != NULL && backup->is_single && !backup_has_target(backup))
             backup_find_continuation(backup);
-        backup->result.last_write_s =
-            snapshot_time_to_unix(timeline_extent_of(&backup->timeline, backup->goal.cluster).ended);
-        backup_warn_of_copy(backup);
+        backup->result.last_write_s = timeline_last_write_s(&backup->timeline, backup->goal.cluster);
+        backup_warn_of_other_history(backup);
         request->store->result = backup->result.stored;
         *out = backup->result;
     }
@@ -309,6 +309,47 @@ bool timeline_rewind(const char *path, const char *label, uint64_t revision, con
     if (!build(&backup, err))
         return false;
     *out = backup.result;
+    return true;
+}
+
+/* --- the survey --------------------------------------------------------------------------------------------------- */
+static bool plan_from_names(struct backup *backup, struct timeline_survey *out, struct usher_error *err)
+{
+    struct timeline *timeline = &backup->timeline;
+    struct timeline_snapshot *base = timeline_plan(timeline, &backup->goal).base;
+    const struct timeline_snapshot *oldest = timeline_oldest_snapshot(timeline, backup->goal.cluster);
+    struct timeline_plan plan;
+    struct timeline_span range;
+
+    if (base == NULL || oldest == NULL || base->name.is_truncated)
+        return backup_refuse_truncated(backup, base, err);
+    range = timeline_range_from(timeline, base);
+    *out = (struct timeline_survey){.oldest = oldest->name.revision,
+                                    .newest = range.last,
+                                    .oldest_s = backup_date_s(oldest->name.time, oldest->name.stored_s),
+                                    .newest_s = backup_time_s(range.last_time)};
+    base->revision = base->name.revision;
+    plan = timeline_plan(timeline, &backup->goal);
+    return plan.base != NULL || backup_refuse_plan(backup, &plan, err);
+}
+
+bool timeline_survey(const struct timeline_request *request, struct timeline_survey *out, struct usher_error *err)
+{
+    struct backup *backup = begin(request, err);
+    const struct store *store = request->store;
+    struct timeline_survey survey = {0};
+    struct usher_error why = {0};
+    bool is_open;
+
+    if (backup == NULL)
+        return false;
+    is_open = backup_open(backup, &why);
+    if (!is_open || !resolve(backup, 0, &why) || !plan_from_names(backup, &survey, &why))
+        survey.refusal = why.message;
+    end(backup);
+    if (!is_open && store->result.reason != REASON_STORE_NOT_FOUND && store->result.reason != REASON_STORE_AMBIGUOUS)
+        return usher_error_message(err, &why.message);
+    *out = survey;
     return true;
 }
 

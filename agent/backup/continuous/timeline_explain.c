@@ -104,6 +104,17 @@ bool backup_refuse_plan(struct backup *backup, const struct timeline_plan *plan,
     return refuse(backup, plan->reason, err);
 }
 
+bool backup_refuse_truncated(struct backup *backup, const struct timeline_snapshot *snapshot, struct usher_error *err)
+{
+    char location[STORE_TEXT_BYTES] = "it was deleted just now";
+
+    if (snapshot != NULL)
+        backup_locate(backup, snapshot, location);
+    usher_error_set(err, "the newest snapshot is incomplete");
+    usher_error_seen(err, "%s", location);
+    return refuse(backup, REASON_STORE_INCOMPLETE, err);
+}
+
 static void add_cluster(const struct backup *backup, struct cluster_id cluster, struct usher_error *err)
 {
     const struct timeline_extent extent = timeline_extent_of(&backup->timeline, cluster);
@@ -126,11 +137,7 @@ bool backup_refuse_rivals(struct backup *backup, struct timeline_choice choice, 
     add_cluster(backup, choice.cluster, err);
     usher_error_seen(err, "; ");
     add_cluster(backup, choice.rival, err);
-    usher_error_next(err, "%s",
-                     backup->request.has_no_target_flags
-                         ? "run `etcd-usher snapshot SNAPSHOT --to-revision=N --write=NAME.db`, copy that file to the "
-                           "location, and set --restore-from (chart: restore.from) to its full name"
-                         : reason_remedy(REASON_TIMELINE_AMBIGUOUS));
+    usher_error_next(err, "%s", reason_remedy(REASON_TIMELINE_AMBIGUOUS));
     return refuse(backup, REASON_TIMELINE_AMBIGUOUS, err);
 }
 
@@ -214,24 +221,28 @@ bool backup_refuse_replay(struct backup *backup, uint64_t revision, uint64_t nex
     return refuse(backup, REASON_TIMELINE_GAP, err);
 }
 
-void backup_warn_of_copy(struct backup *backup)
+void backup_warn_of_other_history(struct backup *backup)
 {
-    const struct snapshot_name *name = &backup->latest_copy.name;
-    char location[STORE_TEXT_BYTES];
+    const struct store *store = backup->request.store;
+    const struct lineage_cluster *other;
+    char time[UTC_TIME_BYTES];
 
-    if (snapshot_time_to_unix(name->time) < backup->result.last_write_s || !cluster_id_is_known(name->cluster))
+    if (backup->is_single || cluster_id_is_known(store->reader.named))
         return;
-    backup_locate(backup, &backup->latest_copy, location);
-    snprintf(backup->result.later_copy, sizeof backup->result.later_copy,
-             "the later backups of cluster %" PRIx64 " are not used, because it is a copy: its original went on "
-             "running. If you want the copy's data, specify its snapshot: %.700s",
-             name->cluster.value, location);
+    other = lineage_other_head(store->lineage, store->choice.latest->id);
+    if (other != NULL)
+        snprintf(backup->result.other_history, sizeof backup->result.other_history,
+                 "this is the history of cluster %" PRIx64 ". The location also has that of cluster %" PRIx64
+                 ", which saved its last change at %s. If you want that data, add --from-cluster=%" PRIx64,
+                 store->choice.head->id.value, other->id.value, utc_time_text(other->changed_by_s, UTC_RFC3339, time),
+                 other->id.value);
 }
 
 /* A new cluster's backup begins with its first snapshot, which is later than the restore that created it. */
 void backup_warn_of_end(struct backup *backup)
 {
-    const struct cluster_id latest = timeline_choose_newest(&backup->timeline).cluster;
+    const struct cluster_id latest =
+        backup->is_single ? backup->goal.cluster : backup->request.store->choice.latest->id;
     char *warning = backup->result.ends_before_target, time[UTC_TIME_BYTES], id[ID_TEXT_BYTES];
 
     snprintf(warning, sizeof backup->result.ends_before_target,

@@ -56,6 +56,7 @@ struct listing {
     struct timeline *timeline;
     struct cluster_id cluster;
     uint64_t from, to; /* the first revisions of the wanted segments, both included */
+    int64_t until_s;   /* later segments belong to another history; 0 = none does */
     bool joins;        /* consecutive segments become one entry, which names no file */
     size_t count;      /* of the entries that were added */
     bool has_enough;
@@ -91,6 +92,7 @@ static bool join_previous(const struct listing *listing, const struct segment_na
     if (name->last > previous->last) {
         previous->last = name->last;
         previous->time = name->time;
+        previous->stored_s = 0;
     }
     return true;
 }
@@ -103,6 +105,8 @@ static bool add_segment(void *self, const struct folder_item *item, struct usher
     if (item->is_folder || !segment_name_read(item->name, &name))
         return true;
     listing->has_enough |= name.first > listing->to;
+    if (listing->until_s > 0 && backup_date_s(name.time, folder_item_stored_s(item)) > listing->until_s)
+        return true;
     if (name.first > listing->to || join_previous(listing, &name))
         return true;
     listing->count++;
@@ -111,7 +115,9 @@ static bool add_segment(void *self, const struct folder_item *item, struct usher
                                              .first = name.first,
                                              .last = name.last,
                                              .time = name.time,
-                                             .is_encrypted = name.is_encrypted},
+                                             .stored_s = (uint32_t)folder_item_stored_s(item),
+                                             .is_encrypted = name.is_encrypted,
+                                             .is_unreadable = !listing->joins && item->has_size && item->bytes == 0},
                   err);
 }
 
@@ -195,49 +201,67 @@ bool timeline_list(struct store *store, const struct store_limits *limits, enum 
     return is_listed;
 }
 
-void timeline_add_to_lineage(const struct timeline *timeline, struct lineage *lineage)
+static bool has_one_cluster(const struct timeline *timeline, const struct folders *folders)
 {
-    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
-        lineage_add_write(lineage, one.cluster, snapshot_time_to_unix(one.ended));
-    lineage_judge(lineage);
+    for (size_t i = 0; i < timeline->snapshot_count; i++)
+        if (!cluster_id_equals(timeline->snapshots[i].name.cluster, folders->clusters[0]))
+            return false;
+    return folders->count == 1;
+}
+
+bool timeline_list_for_lineage(struct store *store, const struct store_limits *limits, struct timeline *timeline,
+                               struct usher_error *err)
+{
+    struct folders folders = {0};
+
+    return list_folders(store, limits, &folders, err) &&
+           (has_one_cluster(timeline, &folders) ||
+            list_clusters(store, limits, &folders, TIMELINE_TAILS, timeline, err));
 }
 
 /* --- one use of a backup ------------------------------------------------------------------------------------------ */
-static bool is_left_out(const struct backup *backup, struct cluster_id cluster)
+/* Removes the cluster's snapshots from after `until_s`. Returns the lowest of their revisions; UINT64_MAX = none. */
+static uint64_t drop_snapshots(struct timeline *timeline, struct cluster_id cluster, int64_t until_s)
 {
-    return lineage_is_copy(backup->timeline.lineage, cluster) &&
-           !((backup_has_target(backup) || backup->request.prefers_cluster) &&
-             cluster_id_equals(cluster, backup->request.cluster));
-}
-
-void backup_drop_copies(struct backup *backup)
-{
-    struct timeline *timeline = &backup->timeline;
+    uint64_t lowest = UINT64_MAX;
     size_t kept = 0;
 
     for (size_t i = 0; i < timeline->snapshot_count; i++) {
-        const struct timeline_snapshot snapshot = timeline->snapshots[i];
-        if (is_left_out(backup, snapshot.name.cluster))
-            backup->latest_copy = snapshot;
-        else
-            timeline->snapshots[kept++] = snapshot;
+        const struct snapshot_name name = timeline->snapshots[i].name;
+        if (!cluster_id_equals(name.cluster, cluster) || backup_date_s(name.time, name.stored_s) <= until_s)
+            timeline->snapshots[kept++] = timeline->snapshots[i];
+        else if (name.revision < lowest)
+            lowest = name.revision;
     }
     timeline->snapshot_count = kept;
+    return lowest;
 }
 
-bool backup_list_newest(struct backup *backup, struct usher_error *err)
+/* A cluster that has appeared since the history was chosen is not part of it. */
+static int64_t selected_until_s(const struct backup *backup, struct cluster_id cluster)
+{
+    const struct lineage_cluster *entry = lineage_find(backup->request.store->lineage, cluster);
+
+    return entry != NULL ? entry->selected_until_s : 0;
+}
+
+bool backup_list_history(struct backup *backup, struct usher_error *err)
 {
     const struct timeline_request *request = &backup->request;
-    struct folders folders = {0};
-    size_t kept = 0;
+    struct timeline *timeline = &backup->timeline;
 
-    if (!list_folders(request->store, request->limits, &folders, err))
+    if (!timeline_list_snapshots(request->store, request->limits, timeline, err))
         return false;
-    for (size_t i = 0; i < folders.count; i++)
-        if (!is_left_out(backup, folders.clusters[i]))
-            folders.clusters[kept++] = folders.clusters[i];
-    folders.count = kept;
-    return list_clusters(request->store, request->limits, &folders, TIMELINE_TAILS, &backup->timeline, err);
+    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);) {
+        struct listing tail = {
+            .timeline = timeline, .cluster = one.cluster, .until_s = selected_until_s(backup, one.cluster)};
+
+        tail.to = drop_snapshots(timeline, one.cluster, tail.until_s);
+        tail.from = timeline_listing_start(timeline_snapshot_before(timeline, one.cluster, UINT64_MAX));
+        if (tail.until_s > 0 && !list_segments(request->store, request->limits, &tail, err))
+            return false;
+    }
+    return true;
 }
 
 static bool list_for_goal(struct backup *backup, struct listing *listing, struct usher_error *err)
@@ -245,17 +269,11 @@ static bool list_for_goal(struct backup *backup, struct listing *listing, struct
     bool is_listed;
 
     listing->timeline = &backup->timeline;
+    listing->until_s = selected_until_s(backup, listing->cluster);
     backup->request.store->location = backup->folder;
     is_listed = list_segments(backup->request.store, backup->request.limits, listing, err);
     backup->result.has_segments |= listing->count > 0;
     return is_listed;
-}
-
-static bool list_tail(struct backup *backup, struct cluster_id cluster, uint64_t revision, struct usher_error *err)
-{
-    backup->tail_from = timeline_listing_start(revision);
-    return list_for_goal(backup, &(struct listing){.cluster = cluster, .from = backup->tail_from, .to = UINT64_MAX},
-                         err);
 }
 
 /* The credentials may not allow a listing of the other snapshots. The tail then begins at the named one. */
@@ -270,28 +288,17 @@ bool backup_list_beside(struct backup *backup, struct cluster_id cluster, struct
         timeline_snapshot_before(&others, cluster, UINT64_MAX) > latest)
         latest = timeline_snapshot_before(&others, cluster, UINT64_MAX);
     timeline_free(&others);
-    return list_tail(backup, cluster, latest, err);
+    backup->tail_from = timeline_listing_start(latest);
+    return list_for_goal(backup, &(struct listing){.cluster = cluster, .from = backup->tail_from, .to = UINT64_MAX},
+                         err);
 }
 
-bool backup_select_cluster(struct backup *backup, struct cluster_id cluster, struct usher_error *err)
+void backup_select_cluster(struct backup *backup, struct cluster_id cluster)
 {
-    const struct timeline_extent extent = timeline_extent_of(&backup->timeline, cluster);
-    uint64_t latest = timeline_snapshot_before(&backup->timeline, cluster, UINT64_MAX);
-    struct timeline *timeline = &backup->timeline;
-    size_t kept = 0;
-
     backup->result.cluster = backup->goal.cluster = cluster;
-    backup->result.has_segments = extent.has_segments;
-    if (backup->is_single)
-        return true;
-    backup->tail_from = timeline_listing_start(latest);
-    if (latest > 0)
-        return true;
-    for (size_t i = 0; i < timeline->segment_count; i++) /* its entries are ranges, and not files */
-        if (!cluster_id_equals(timeline->segments[i].cluster, cluster))
-            timeline->segments[kept++] = timeline->segments[i];
-    timeline->segment_count = kept;
-    return list_tail(backup, cluster, extent.newest, err);
+    backup->result.has_segments = timeline_extent_of(&backup->timeline, cluster).has_segments;
+    if (!backup->is_single)
+        backup->tail_from = timeline_listing_start(timeline_snapshot_before(&backup->timeline, cluster, UINT64_MAX));
 }
 
 /* Widens the window at each end, so that no segment is listed twice. */

@@ -14,7 +14,6 @@ struct backup {
     struct store_location folder; /* in which the segments are */
     bool is_single;               /* `given` is the only snapshot */
     struct timeline timeline;
-    struct timeline_snapshot latest_copy; /* of those that were dropped from the timeline; zeroed = none was */
     struct timeline_goal goal;
     /* Which segments of the goal's cluster are listed, by their first revision: */
     uint64_t tail_from;               /* all from here on; 0 also if none is to be listed */
@@ -46,15 +45,16 @@ USHER_MUST_CHECK bool timeline_set_snapshots(struct timeline *timeline, const st
                                              struct usher_error *err);
 USHER_MUST_CHECK bool timeline_list_snapshots(struct store *store, const struct store_limits *limits,
                                               struct timeline *timeline, struct usher_error *err);
+/* Adds each cluster's tail to the snapshots in `timeline`, unless the folder has the files of only one cluster. */
+USHER_MUST_CHECK bool timeline_list_for_lineage(struct store *store, const struct store_limits *limits,
+                                                struct timeline *timeline, struct usher_error *err);
 /* The backup_ functions here invalidate all pointers to segments. */
-/* Removes the snapshots of copies from the timeline, except those of a cluster that the request names. */
-void backup_drop_copies(struct backup *backup);
-/* Lists the tail of each other cluster in the folder. Its snapshots must be listed. */
-USHER_MUST_CHECK bool backup_list_newest(struct backup *backup, struct usher_error *err);
+/* Lists the snapshots of the history that store_find() has chosen, and the tail of each of its clusters. */
+USHER_MUST_CHECK bool backup_list_history(struct backup *backup, struct usher_error *err);
 /* Lists the tail of the cluster of a single snapshot. */
 USHER_MUST_CHECK bool backup_list_beside(struct backup *backup, struct cluster_id cluster, struct usher_error *err);
 /* Sets the cluster of the goal, to which the functions below apply. */
-USHER_MUST_CHECK bool backup_select_cluster(struct backup *backup, struct cluster_id cluster, struct usher_error *err);
+void backup_select_cluster(struct backup *backup, struct cluster_id cluster);
 /* Lists each segment that has the revision `last`, or one from `first` up to it. */
 USHER_MUST_CHECK bool backup_list_revisions(struct backup *backup, uint64_t first, uint64_t last,
                                             struct usher_error *err);
@@ -85,13 +85,15 @@ USHER_MUST_CHECK bool backup_check_one_history(struct backup *backup, struct ush
 /* -- timeline_explain.c -- */
 /* Adds to the error about a corrupt snapshot what an earlier one can restore. */
 void backup_advise_earlier(struct backup *backup, const struct timeline_snapshot *corrupt, struct usher_error *err);
-/* Sets result.later_copy, once result.last_write_s is known. */
-void backup_warn_of_copy(struct backup *backup);
+/* Sets result.other_history. */
+void backup_warn_of_other_history(struct backup *backup);
 /* Sets result.ends_before_target. */
 void backup_warn_of_end(struct backup *backup);
 
 /* -- timeline_explain.c: each sets err and backup->refusal, and returns false -- */
 bool backup_refuse_plan(struct backup *backup, const struct timeline_plan *plan, struct usher_error *err);
+/* `snapshot` is NULL if it was deleted during the listing. */
+bool backup_refuse_truncated(struct backup *backup, const struct timeline_snapshot *snapshot, struct usher_error *err);
 bool backup_refuse_rivals(struct backup *backup, struct timeline_choice choice, struct usher_error *err);
 /* Of `segment`, `other` and `snapshot`, two contradict each other, or one contradicts the base. The rest are NULL. */
 bool backup_refuse_histories(struct backup *backup, const struct timeline_segment *segment,

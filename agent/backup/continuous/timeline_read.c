@@ -1,5 +1,6 @@
 /* Opens a backup, and reads its files. The store reads at its own location, so these functions move that. */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,9 +14,15 @@ static bool open_single(struct backup *backup, struct usher_error *err)
 {
     const struct timeline_request *request = &backup->request;
     char *path = backup->folder.path, *slash = strrchr(path, '/');
+    const struct cluster_id named = request->store->reader.named;
     struct snapshot_name name = {0};
     bool has_our_name = snapshot_name_read(slash != NULL ? slash + 1 : path, &name);
 
+    if (cluster_id_is_known(named) && !cluster_id_equals(named, name.cluster)) {
+        usher_error_set(err, "the name of %s does not have the ID %" PRIx64, request->store->fetched, named.value);
+        usher_error_next(err, "give --from-cluster a backup location, or name one snapshot without that flag");
+        return usher_error_exit(err, USHER_EXIT_USAGE);
+    }
     if (slash == NULL)
         path[0] = '\0';
     else if (slash == path)
@@ -46,13 +53,14 @@ bool backup_open(struct backup *backup, struct usher_error *err)
     backup->is_single = is_found && strcmp(found.path, backup->given.path) == 0;
     if (backup->is_single)
         return open_single(backup, err);
-    if (!timeline_list_snapshots(store, limits, &backup->timeline, err))
+    if (store->choice.head == NULL) { /* err is that of store_find() */
+        backup->refusal = store->lineage != NULL ? REASON_TIMELINE_AMBIGUOUS : REASON_UNKNOWN;
         return false;
-    backup->timeline.lineage = store->lineage;
-    backup_drop_copies(backup);
-    if (backup->timeline.snapshot_count == 0) /* otherwise err is that of store_find() */
-        return is_found && usher_error_set(err, "the snapshots in %s were deleted just now", store->fetched);
-    return backup_list_newest(backup, err);
+    }
+    backup->result.is_own_history = cluster_id_equals(store->choice.head->id, store->reader.own);
+    return backup_list_history(backup, err) &&
+           (backup->timeline.snapshot_count > 0 ||
+            usher_error_set(err, "the snapshots in %s were deleted just now", store->fetched));
 }
 
 void backup_find_continuation(struct backup *backup)

@@ -1,12 +1,15 @@
 #include "usher/backup/rules/lineage.h"
 
-#include "schedule_decision.h"
+#include "usher/backup/rules/snapshot_series.h"
 #include "usher/cluster/record_restore.h"
 
-/* Lifecycle rules count whole days, so a more recent marker would gain little. */
-enum { COPY_MARKER_AGAIN_S = 60 * 60 };
+enum {
+    USUAL_BUMP = 1000 * 1000 * 1000, /* the default of --restore-bump */
+    CLOCK_SKEW_S = 60,               /* between the nodes of one set, which are expected to use NTP */
+};
 
 static int64_t later(int64_t a, int64_t b) { return a > b ? a : b; }
+static int64_t earlier(int64_t a, int64_t b) { return a < b ? a : b; }
 
 /* Returns `count` if the cluster is not listed. */
 static size_t index_of(const struct lineage *lineage, struct cluster_id cluster)
@@ -29,15 +32,37 @@ static struct lineage_cluster *find_or_add(struct lineage *lineage, struct clust
     return &lineage->of[at];
 }
 
-void lineage_add_write(struct lineage *lineage, struct cluster_id cluster, int64_t at_s)
+/* A snapshot does not tell when its revision was written. A lost site that returns saves changes that are days old. */
+static void note_revision(struct lineage_cluster *cluster, const struct lineage_file *file)
 {
-    struct lineage_cluster *entry = find_or_add(lineage, cluster);
+    if (file->revision > cluster->newest) {
+        cluster->newest = file->revision;
+        cluster->changed_after_s = cluster->last_write_s;
+        cluster->changed_by_s = file->at_s;
+    }
+    if (file->revision == cluster->newest)
+        cluster->changed_by_s = earlier(cluster->changed_by_s, file->at_s);
+    if (file->revision < cluster->newest || file->is_segment)
+        cluster->changed_after_s = later(cluster->changed_after_s, file->at_s);
+    cluster->changed_after_s = earlier(cluster->changed_after_s, cluster->changed_by_s);
+}
+
+bool lineage_add_file(struct lineage *lineage, const struct lineage_file *file)
+{
+    struct lineage_cluster *entry = find_or_add(lineage, file->cluster);
 
     if (entry == NULL)
-        return;
-    if (entry->first_write_s == 0 || at_s < entry->first_write_s)
-        entry->first_write_s = at_s;
-    entry->last_write_s = later(entry->last_write_s, at_s);
+        return !cluster_id_is_known(file->cluster);
+    note_revision(entry, file);
+    if (!entry->has_files || file->revision < entry->oldest)
+        entry->oldest = file->revision;
+    if (!entry->has_files || file->at_s < entry->first_write_s)
+        entry->first_write_s = file->at_s;
+    entry->last_write_s = later(entry->last_write_s, file->at_s);
+    if (!file->is_segment)
+        entry->last_snapshot_s = later(entry->last_snapshot_s, file->at_s);
+    entry->has_files = true;
+    return true;
 }
 
 static bool add_if_known(struct lineage *lineage, struct cluster_id cluster)
@@ -53,65 +78,93 @@ bool lineage_add_marker(struct lineage *lineage, const struct lineage_marker *ma
         !add_if_known(lineage, marker->origin.source))
         return false;
     (void)cluster_origin_merge(&entry->origin, &marker->origin);
-    if (marker->is_copy)
-        entry->marked_as_copy_s = later(entry->marked_as_copy_s, marker->at_s);
-    lineage_add_write(lineage, marker->cluster, marker->at_s);
+    entry->is_marked_as_copy |= marker->is_copy;
     return true;
 }
 
 /* --- the judgement ------------------------------------------------------------------------------------------------ */
+/* A segment that is uploaded again does not count: a lost site does that as soon as it returns. */
+static int64_t last_active_s(const struct lineage_cluster *cluster)
+{
+    return later(cluster->last_snapshot_s, cluster->changed_by_s);
+}
+
+/* There is no marker after a restore by an agent before 2276eb0b, or from a file with another name. Such a cluster
+ * begins a revision bump above the one that ended before it. */
+static void infer_source(struct lineage *lineage, struct lineage_cluster *cluster)
+{
+    struct lineage_cluster *previous = NULL;
+
+    for (struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++)
+        if (one->has_files && one->first_write_s < cluster->first_write_s &&
+            (previous == NULL || one->last_write_s > previous->last_write_s))
+            previous = one;
+    if (previous == NULL || previous->last_write_s > cluster->first_write_s ||
+        cluster->oldest / USUAL_BUMP != previous->newest / USUAL_BUMP + 1)
+        return;
+    cluster->source = previous;
+    cluster->left_source_s = cluster->first_write_s;
+}
+
+static void link_origin(struct lineage *lineage, struct lineage_cluster *cluster)
+{
+    if (cluster_id_differs(cluster->origin.replaced, cluster->id))
+        cluster->replaced = find_or_add(lineage, cluster->origin.replaced);
+    if (cluster_id_differs(cluster->origin.source, cluster->id))
+        cluster->source = find_or_add(lineage, cluster->origin.source);
+    cluster->left_source_s = cluster->origin.restored_at_s;
+    if (!cluster_origin_is_known(&cluster->origin))
+        infer_source(lineage, cluster);
+}
+
 /* Anyone who may write to the location can name a cycle, so every walk over the ancestors counts its steps. */
 static bool is_or_replaced(const struct lineage *lineage, const struct lineage_cluster *cluster,
-                           struct cluster_id other)
+                           const struct lineage_cluster *other)
+{
+    for (size_t steps = 0; cluster != NULL && steps < lineage->count; steps++, cluster = cluster->replaced)
+        if (cluster == other)
+            return true;
+    return false;
+}
+
+/* True if the data of `cluster` comes from `original`, or from a cluster that `original` has replaced. */
+static bool comes_from(const struct lineage *lineage, const struct lineage_cluster *cluster,
+                       const struct lineage_cluster *original)
 {
     for (size_t steps = 0; cluster != NULL && steps < lineage->count; steps++) {
-        if (cluster_id_equals(cluster->id, other))
+        if (is_or_replaced(lineage, original, cluster))
             return true;
-        cluster = lineage_find(lineage, cluster->origin.replaced);
+        cluster = cluster->source != NULL ? cluster->source : cluster->replaced;
     }
     return false;
 }
 
-/* Production may be restored from its own copy, and is still production. */
-static bool has_own_data(const struct lineage *lineage, const struct lineage_cluster *cluster)
-{
-    const struct lineage_cluster *source = lineage_find(lineage, cluster->origin.source);
-
-    for (size_t steps = 0; source != NULL && steps < lineage->count; steps++) {
-        const struct cluster_origin *origin = &source->origin;
-        if (is_or_replaced(lineage, cluster, source->id))
-            return true;
-        source = lineage_find(lineage, cluster_id_is_known(origin->source) ? origin->source : origin->replaced);
-    }
-    return false;
-}
-
-/* A source without files here, such as one in another location, says nothing about this one. */
+/* Production may be restored from its own copy, and is still production. A source without files here, such as one in
+ * another location, says nothing about this one. */
 static void find_parent(const struct lineage *lineage, struct lineage_cluster *cluster)
 {
-    const struct lineage_cluster *source = lineage_find(lineage, cluster->origin.source);
+    const struct lineage_cluster *source = cluster->source;
+    bool has_foreign_data = source != NULL && source->has_files && !comes_from(lineage, source, cluster);
 
-    cluster->has_replaced_parent = cluster_id_is_known(cluster->origin.replaced) &&
-                                   (source == NULL || source->last_write_s == 0 || has_own_data(lineage, cluster));
-    cluster->parent = cluster->has_replaced_parent ? lineage_find(lineage, cluster->origin.replaced) : source;
+    cluster->parent = has_foreign_data || cluster->replaced == NULL ? cluster->source : cluster->replaced;
 }
 
-static void extend_life_of_predecessors(struct lineage *lineage, struct lineage_cluster *cluster)
+static void extend_life_of_predecessors(const struct lineage *lineage, struct lineage_cluster *cluster)
 {
-    int64_t alive_s = cluster_id_equals(cluster->id, lineage->running) ? INT64_MAX : cluster->last_write_s;
+    int64_t alive_s = last_active_s(cluster);
 
-    for (size_t steps = 0; steps < lineage->count; steps++) {
+    for (size_t steps = 0; cluster != NULL && steps < lineage->count; steps++) {
         cluster->alive_s = later(cluster->alive_s, alive_s);
-        if (!cluster->has_replaced_parent || cluster->parent == NULL)
-            return;
-        cluster = &lineage->of[cluster->parent - lineage->of];
+        cluster = cluster->parent == cluster->replaced ? cluster->parent : NULL;
     }
 }
 
 static bool has_branched_off(const struct lineage_cluster *cluster)
 {
-    return cluster->marked_as_copy_s > 0 || (!cluster->has_replaced_parent && cluster->parent != NULL &&
-                                             cluster->parent->alive_s > cluster->origin.restored_at_s);
+    const struct lineage_cluster *source = cluster->source;
+
+    return source != NULL && source == cluster->parent &&
+           source->alive_s > (cluster->is_marked_as_copy ? 0 : cluster->left_source_s);
 }
 
 static bool descends_from_a_branch(const struct lineage *lineage, const struct lineage_cluster *cluster)
@@ -122,15 +175,59 @@ static bool descends_from_a_branch(const struct lineage *lineage, const struct l
     return false;
 }
 
+/* Returns true if it was not known to be an ancestor. */
+static bool note_ancestor(struct lineage_cluster *ancestor, bool went_on)
+{
+    bool is_new = !ancestor->is_ancestor;
+
+    ancestor->is_ancestor = true;
+    ancestor->is_continued |= !went_on;
+    return is_new;
+}
+
+/* A replaced cluster that has later changes is one side of a split brain. */
+static bool note_ancestors(const struct lineage_cluster *cluster)
+{
+    bool has_found = false;
+
+    if (cluster->replaced != NULL)
+        has_found |= note_ancestor(cluster->replaced, cluster->has_files && cluster->replaced->changed_by_s >
+                                                                                cluster->first_write_s + CLOCK_SKEW_S);
+    if (cluster->source != NULL)
+        has_found |= note_ancestor(cluster->source, cluster->is_marked_as_copy ||
+                                                        last_active_s(cluster->source) > cluster->left_source_s);
+    return has_found;
+}
+
+/* As after an install that lacked --restore-from, and was repeated. */
+static bool was_abandoned_empty(const struct lineage *lineage, const struct lineage_cluster *cluster)
+{
+    for (size_t i = 0; cluster->newest == EMPTY_REVISION && i < lineage->count; i++)
+        if (lineage->of[i].first_write_s > cluster->last_write_s)
+            return true;
+    return false;
+}
+
 void lineage_judge(struct lineage *lineage)
 {
-    (void)find_or_add(lineage, lineage->running);
-    for (size_t i = 0; i < lineage->count; i++)
-        find_parent(lineage, &lineage->of[i]);
-    for (size_t i = 0; i < lineage->count; i++)
-        extend_life_of_predecessors(lineage, &lineage->of[i]);
-    for (size_t i = 0; i < lineage->count; i++)
-        lineage->of[i].is_copy = descends_from_a_branch(lineage, &lineage->of[i]);
+    const struct lineage_cluster *end = lineage->of + lineage->count;
+
+    for (struct lineage_cluster *one = lineage->of; one < end; one++)
+        link_origin(lineage, one);
+    for (struct lineage_cluster *one = lineage->of; one < end; one++)
+        find_parent(lineage, one);
+    for (struct lineage_cluster *one = lineage->of; one < end; one++)
+        extend_life_of_predecessors(lineage, one);
+    for (struct lineage_cluster *one = lineage->of; one < end; one++) {
+        one->is_copy = descends_from_a_branch(lineage, one);
+        one->is_continued = was_abandoned_empty(lineage, one);
+    }
+    for (bool has_found = true; has_found;) {
+        has_found = false;
+        for (const struct lineage_cluster *one = lineage->of; one < end; one++)
+            if (one->has_files || one->is_ancestor)
+                has_found |= note_ancestors(one);
+    }
 }
 
 /* --- questions ---------------------------------------------------------------------------------------------------- */
@@ -148,64 +245,106 @@ bool lineage_is_copy(const struct lineage *lineage, struct cluster_id cluster)
     return entry != NULL && entry->is_copy;
 }
 
-static const struct lineage_cluster *root_of(const struct lineage *lineage, const struct lineage_cluster *cluster)
+const struct lineage_cluster *lineage_other_head(const struct lineage *lineage, struct cluster_id cluster)
 {
-    for (size_t steps = 0; cluster->parent != NULL && steps < lineage->count; steps++)
-        cluster = cluster->parent;
-    return cluster;
-}
+    const struct lineage_cluster *latest = NULL;
 
-/* A recovery may be given up, and repeated from an earlier snapshot. */
-bool lineage_supersedes(const struct lineage *lineage, struct cluster_id cluster, struct cluster_id other)
-{
-    const struct lineage_cluster *entry = lineage_find(lineage, cluster), *earlier = lineage_find(lineage, other);
-    bool is_related = entry != NULL && earlier != NULL && root_of(lineage, entry) == root_of(lineage, earlier);
-
-    if (entry == NULL || earlier == NULL || entry == earlier)
-        return false;
-    if (is_or_replaced(lineage, entry, other))
-        return true;
-    for (size_t steps = 0; is_related && entry != NULL && steps < lineage->count; steps++, entry = entry->parent)
-        if (entry->parent == earlier || earlier->last_write_s < entry->origin.restored_at_s)
-            return true;
-    return false;
-}
-
-bool lineage_is_open(const struct lineage *lineage)
-{
     for (size_t i = 0; lineage != NULL && i < lineage->count; i++) {
-        const struct lineage_cluster *entry = &lineage->of[i];
-        if (!entry->has_replaced_parent && !entry->is_copy && entry->parent != NULL && entry->parent->alive_s > 0)
-            return true;
-    }
-    return false;
-}
-
-const struct lineage_cluster *lineage_other_writer(const struct lineage *lineage, struct cluster_id cluster)
-{
-    const struct lineage_cluster *own = lineage_find(lineage, cluster), *latest = NULL;
-
-    for (size_t i = 0; own != NULL && own->first_write_s > 0 && i < lineage->count; i++) {
         const struct lineage_cluster *other = &lineage->of[i];
-        if (other != own && other->last_write_s > own->first_write_s &&
-            (latest == NULL || other->last_write_s > latest->last_write_s) &&
-            !lineage_supersedes(lineage, cluster, other->id))
+        if (lineage_is_head(other) && !cluster_id_equals(other->id, cluster) &&
+            (latest == NULL || other->last_write_s > latest->last_write_s))
             latest = other;
     }
     return latest;
 }
 
-bool lineage_needs_copy_marker(const struct lineage_cluster *cluster)
+/* --- the choice --------------------------------------------------------------------------------------------------- */
+static const struct lineage_cluster *nearest_with_files(const struct lineage *lineage,
+                                                        const struct lineage_cluster *cluster)
 {
-    return cluster->is_copy && cluster_origin_is_known(&cluster->origin) &&
-           cluster->last_write_s - cluster->marked_as_copy_s >= COPY_MARKER_AGAIN_S;
+    for (size_t steps = 0; cluster != NULL && steps < lineage->count; steps++, cluster = cluster->parent)
+        if (cluster->has_files)
+            return cluster;
+    return NULL;
+}
+
+static bool has_outlived(const struct lineage *lineage, const struct lineage_cluster *original,
+                         const struct lineage_cluster *other)
+{
+    return !original->is_copy && other->is_copy && original->changed_after_s > other->changed_by_s &&
+           comes_from(lineage, other, original);
+}
+
+static bool has_rival(const struct lineage *lineage, const struct lineage_cluster *head, bool accepts_fork)
+{
+    for (const struct lineage_cluster *other = lineage->of; other < lineage->of + lineage->count; other++)
+        if (other != head && lineage_is_head(other) && !(accepts_fork && has_outlived(lineage, head, other)))
+            return true;
+    return false;
+}
+
+/* Whoever restores an empty cluster, as after a reinstall, does not want its own data. */
+struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader)
+{
+    const struct lineage_cluster *named = lineage_find(lineage, reader.named), *own = lineage_find(lineage, reader.own);
+    const struct lineage_cluster *latest = nearest_with_files(lineage, own);
+
+    if (cluster_id_is_known(reader.named))
+        return named != NULL && named->has_files ? (struct lineage_choice){named, named} : (struct lineage_choice){0};
+    if (latest != NULL && latest->newest == EMPTY_REVISION && lineage_other_head(lineage, latest->id) != NULL)
+        return (struct lineage_choice){0};
+    if (latest != NULL)
+        return (struct lineage_choice){own, latest};
+    for (const struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++)
+        if (lineage_is_head(one) && !has_rival(lineage, one, !cluster_id_is_known(reader.own)))
+            return (struct lineage_choice){one, one};
+    return (struct lineage_choice){0};
+}
+
+static bool select_until(struct lineage_cluster *cluster, int64_t until_s)
+{
+    if (cluster == NULL || cluster->selected_until_s >= until_s)
+        return false;
+    cluster->selected_until_s = until_s;
+    return true;
+}
+
+/* The writes that a restore in place gave up stay in the history, so that it can be undone. */
+void lineage_select(struct lineage *lineage, struct cluster_id head)
+{
+    for (size_t i = 0; i < lineage->count; i++)
+        lineage->of[i].selected_until_s = cluster_id_equals(lineage->of[i].id, head) ? INT64_MAX : 0;
+    for (bool has_grown = true; has_grown;) {
+        has_grown = false;
+        for (const struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++) {
+            has_grown |= select_until(one->replaced, one->selected_until_s);
+            has_grown |= select_until(one->source, earlier(one->selected_until_s, one->left_source_s));
+        }
+    }
+}
+
+/* --- what the set record knows ------------------------------------------------------------------------------------ */
+size_t lineage_recorded_restores(const struct set_record *record, struct cluster_id cluster,
+                                 struct lineage_marker out[FORGOTTEN_MAX])
+{
+    size_t at = 0, count = 0;
+
+    while (at < record->forgotten_count && !cluster_id_equals(record->forgotten[at], cluster))
+        at++;
+    if (at == record->forgotten_count && !cluster_id_equals(record->cluster, cluster))
+        return 0;
+    for (; at > 0 && set_record_replaced(record, record->forgotten[at - 1]); at--) {
+        out[count++] = (struct lineage_marker){.cluster = cluster, .origin.replaced = record->forgotten[at - 1]};
+        cluster = record->forgotten[at - 1];
+    }
+    return count;
 }
 
 /* The permit forget= after a restore leaves the list `replaced` as it is, and adds to `forgotten`. */
 struct cluster_origin lineage_recorded_origin(const struct set_record *record, struct cluster_id cluster)
 {
     enum restore_phase phase = set_record_restore_phase(record);
-    struct cluster_id source = schedule_cluster_in_name(record->restore.location);
+    struct cluster_id source = snapshot_cluster_in_name(record->restore.location);
     struct cluster_origin origin = {0};
 
     if (record->state != RECORD_CLUSTER || !cluster_id_equals(record->cluster, cluster) ||

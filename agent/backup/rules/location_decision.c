@@ -38,3 +38,15 @@ bool location_is_recent(const struct location_schedule *schedule, int64_t age_ms
 {
     return age_ms < 2 * schedule->snapshot_every_ms + location_check_pause_ms(schedule, 0);
 }
+
+/* Without the agent's retention, a lifecycle rule or a script may keep any period, but hardly less than an interval.
+ * Half an interval absorbs the difference between two members' clocks. */
+bool location_has_lost_history(const struct location_schedule *schedule, const struct location_history *history)
+{
+    int64_t promised_ms = history->keep_for_ms > 0 ? history->keep_for_ms : schedule->snapshot_every_ms;
+
+    if (history->keep_for_ms == 0 && history->keep > 0)
+        return false;
+    return history->earlier_revision > 0 && history->revision > history->earlier_revision &&
+           history->age_ms < promised_ms - schedule->snapshot_every_ms / 2;
+}

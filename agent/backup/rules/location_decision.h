@@ -22,5 +22,16 @@ struct location_loss {
 
 /* True if this member takes a snapshot outside the schedule. */
 bool location_is_repaired(const struct location_schedule *schedule, const struct location_loss *loss);
-/* True if an event of that age still counts: another cluster's last write, or our last repair. */
+/* True if a repair of that age still counts. */
 bool location_is_recent(const struct location_schedule *schedule, int64_t age_ms);
+
+/* The oldest snapshot of this cluster, at two listings. */
+struct location_history {
+    uint64_t earlier_revision, revision; /* 0 = unknown, or there is none */
+    int64_t age_ms;                      /* of the snapshot with `revision` */
+    int64_t keep_for_ms;                 /* 0 = not set */
+    unsigned keep;                       /* 0 = not set */
+};
+
+/* True if something has deleted history that the retention would have kept. */
+bool location_has_lost_history(const struct location_schedule *schedule, const struct location_history *history);

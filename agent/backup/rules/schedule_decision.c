@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "usher/backup/rules/snapshot_series.h"
+
 #include "usher/backup/rules/snapshot_decision.h"
 #include "usher/cluster/etcd_timing.h"
 #include "usher/cluster/member_health.h"
@@ -31,22 +33,9 @@ bool schedule_is_due_at(const struct taken_snapshot *last, int64_t every_ms, int
            (now_s - start_s) * 1000 / every_ms > (last->at_s - start_s) * 1000 / every_ms;
 }
 
-/* A generated name ends with "-", 16 hexadecimal digits, ".db" and the suffixes of its encoding. */
-struct cluster_id schedule_cluster_in_name(const char *location)
-{
-    const char *dash = strrchr(location, '-');
-    struct cluster_id named = {0};
-    char hex[ID_TEXT_BYTES] = "";
-
-    if (dash == NULL || strlen(dash) < ID_TEXT_BYTES || strncmp(dash + ID_TEXT_BYTES, ".db", strlen(".db")) != 0)
-        return named;
-    memcpy(hex, dash + 1, ID_TEXT_BYTES - 1);
-    return id_from_hex(hex, &named.value) ? named : (struct cluster_id){0};
-}
-
 bool schedule_is_current(const struct taken_snapshot *snapshot, struct cluster_id ours, const struct set_record *record)
 {
-    struct cluster_id named = schedule_cluster_in_name(snapshot->location);
+    struct cluster_id named = snapshot_cluster_in_name(snapshot->location);
     struct cluster_id cluster = cluster_id_is_known(named) ? named : snapshot->cluster;
 
     return cluster_id_equals(cluster, cluster_id_is_known(ours) ? ours : record->cluster) &&

@@ -49,9 +49,6 @@ bool schedule_is_due(const struct taken_snapshot *last, int64_t every_ms, int64_
  * snapshot is due unless `last` is of the current one. */
 bool schedule_is_due_at(const struct taken_snapshot *last, int64_t every_ms, int minute, int64_t now_s);
 
-/* The cluster ID in the name of the snapshot at `location`; 0 if it has no generated name. */
-struct cluster_id schedule_cluster_in_name(const char *location);
-
 /* True if `snapshot` is a backup of the current cluster: of `ours`, or of the recorded one while our member has no
  * data, and not of one that a restore has replaced. The ID in the file name takes precedence over snapshot->cluster,
  * because older agents report a replaced cluster's snapshot under the new cluster's ID. */

@@ -11,43 +11,55 @@ int snapshot_name_compare(const void *a, const void *b)
     return first->revision == second->revision ? 0 : first->revision < second->revision ? -1 : 1;
 }
 
-/* Returns the index of the highest revision; the latest if there is a tie. A restore may have given up the later writes
- * of an ancestor, so those do not count. */
-static size_t find_highest(const struct snapshot_name *names, size_t count, const struct lineage *lineage)
+/* A generated name ends with "-", 16 hexadecimal digits, ".db" and the suffixes of its encoding. */
+struct cluster_id snapshot_cluster_in_name(const char *location)
 {
-    size_t highest = count - 1;
+    const char *dash = strrchr(location, '-');
+    struct cluster_id named = {0};
+    char hex[ID_TEXT_BYTES] = "";
 
-    for (size_t at = count - 1; at-- > 0;)
-        if (names[at].revision > names[highest].revision &&
-            !lineage_supersedes(lineage, names[count - 1].cluster, names[at].cluster))
-            highest = at;
-    return highest;
+    if (dash == NULL || strlen(dash) < ID_TEXT_BYTES || strncmp(dash + ID_TEXT_BYTES, ".db", strlen(".db")) != 0)
+        return named;
+    memcpy(hex, dash + 1, ID_TEXT_BYTES - 1);
+    return id_from_hex(hex, &named.value) ? named : (struct cluster_id){0};
 }
 
-enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count,
-                                            const struct lineage *lineage, size_t *out_at, size_t *out_other)
+/* The year starts in March here, so that the leap day comes last. */
+int64_t backup_time_s(uint64_t digits)
 {
-    struct cluster_id cluster;
-    size_t other = count;
+    int64_t month = (int64_t)(digits / 100000000 % 100), year = (int64_t)(digits / 10000000000) - (month <= 2 ? 1 : 0);
+    int64_t day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + (int64_t)(digits / 1000000 % 100) - 1;
+    int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + day_of_year - 719468;
 
-    if (count == 0)
-        return SNAPSHOT_NEWEST_UNKNOWN;
-    cluster = names[count - 1].cluster;
-    *out_at = count - 1;
-    for (size_t at = count; at-- > 0;) {
-        if (!cluster_id_equals(names[at].cluster, cluster)) {
-            if (other == count)
-                other = at;
-        } else if (other < count) { /* this cluster wrote both before and after the other one */
-            *out_other = other;
-            return SNAPSHOT_NEWEST_OF_TWO;
-        }
-    }
-    other = find_highest(names, count, lineage);
-    if (names[other].revision <= names[*out_at].revision)
-        return SNAPSHOT_NEWEST_FOUND;
-    *out_other = other;
-    return SNAPSHOT_NEWEST_LACKS_WRITES;
+    return ((days * 24 + (int64_t)(digits / 10000 % 100)) * 60 + (int64_t)(digits / 100 % 100)) * 60 +
+           (int64_t)(digits % 100);
+}
+
+int64_t backup_date_s(uint64_t digits, int64_t stored_s)
+{
+    int64_t named_s = backup_time_s(digits);
+
+    return stored_s > 0 && stored_s < named_s ? stored_s : named_s;
+}
+
+bool snapshot_went_back(const struct snapshot_name *earlier, const struct snapshot_name *later)
+{
+    return cluster_id_equals(earlier->cluster, later->cluster) && later->revision < earlier->revision &&
+           !later->is_future && later->time > earlier->time &&
+           backup_date_s(later->time, later->stored_s) > backup_date_s(earlier->time, earlier->stored_s);
+}
+
+const struct snapshot_name *snapshot_series_newest(const struct snapshot_name *names, size_t count,
+                                                   struct cluster_id cluster, int64_t until_s)
+{
+    const struct snapshot_name *newest = NULL;
+
+    for (size_t i = 0; i < count; i++)
+        if (cluster_id_equals(names[i].cluster, cluster) &&
+            backup_date_s(names[i].time, names[i].stored_s) <= until_s &&
+            (newest == NULL || names[i].revision >= newest->revision))
+            newest = &names[i];
+    return newest;
 }
 
 /* A cluster that is bootstrapped again with the same token and URLs has the same ID, but a lower revision. */
@@ -74,17 +86,6 @@ enum location_verdict snapshot_series_judge(const struct location_facts *facts, 
 struct held {
     size_t count, at[FORGOTTEN_MAX];
 };
-
-/* Converts a name's digits to seconds since 1970. The year starts in March here, so that the leap day comes last. */
-static int64_t seconds_of(uint64_t time)
-{
-    int64_t month = (int64_t)(time / 100000000 % 100), year = (int64_t)(time / 10000000000) - (month <= 2 ? 1 : 0);
-    int64_t day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + (int64_t)(time / 1000000 % 100) - 1;
-    int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + day_of_year - 719468;
-
-    return ((days * 24 + (int64_t)(time / 10000 % 100)) * 60 + (int64_t)(time / 100 % 100)) * 60 +
-           (int64_t)(time % 100);
-}
 
 static bool is_current(const struct snapshot_retention *retention, struct cluster_id cluster)
 {
@@ -130,9 +131,9 @@ static int64_t since_restore_s(const struct snapshot_retention *retention, const
 {
     const struct set_record *record = retention->record;
     uint64_t claimed = digits_of(record->claim.time);
-    int64_t at_s = seconds_of(claimed > before->time ? claimed : before->time);
+    int64_t at_s = backup_time_s(claimed > before->time ? claimed : before->time);
 
-    return seconds_of(retention->verified.time) - (record->restore.at_s > at_s ? record->restore.at_s : at_s);
+    return backup_time_s(retention->verified.time) - (record->restore.at_s > at_s ? record->restore.at_s : at_s);
 }
 
 static bool must_hold(const struct snapshot_retention *retention, const struct snapshot_name *last,
@@ -150,18 +151,6 @@ static bool is_in_grace(const struct snapshot_retention *retention, const struct
            since_restore_s(retention, name) < RETENTION_GRACE_S;
 }
 
-/* Returns the index of the cluster's snapshot with the highest revision; `count` if it has none. */
-static size_t last_of(const struct snapshot_name *names, size_t count, struct cluster_id cluster)
-{
-    size_t last = count;
-
-    for (size_t i = 0; i < count; i++)
-        if (cluster_id_equals(names[i].cluster, cluster) &&
-            (last == count || names[i].revision >= names[last].revision))
-            last = i;
-    return last;
-}
-
 static struct held find_held(const struct snapshot_retention *retention, const struct snapshot_name *names,
                              size_t count)
 {
@@ -169,11 +158,10 @@ static struct held find_held(const struct snapshot_retention *retention, const s
 
     for (size_t i = 0; retention->record != NULL && i < retention->record->replaced_count; i++) {
         struct cluster_id cluster = retention->record->replaced[i];
-        size_t last = last_of(names, count, cluster);
+        const struct snapshot_name *last = snapshot_series_newest(names, count, cluster, INT64_MAX);
 
-        if (last < count && was_replaced(retention, cluster) &&
-            must_hold(retention, &names[last], retention->last_changes[i]))
-            held.at[held.count++] = last;
+        if (last != NULL && was_replaced(retention, cluster) && must_hold(retention, last, retention->last_changes[i]))
+            held.at[held.count++] = (size_t)(last - names);
     }
     return held;
 }
@@ -195,16 +183,16 @@ static bool is_in_window(const struct snapshot_retention *retention, const struc
     int64_t window_s = retention->every_s * (int64_t)retention->keep - retention->every_s / 2;
 
     return retention->every_s > 0 && !retention->is_space_short && is_current(retention, name->cluster) &&
-           seconds_of(retention->verified.time) - seconds_of(name->time) < window_s;
+           backup_time_s(retention->verified.time) - backup_time_s(name->time) < window_s;
 }
 
 /* The period's first revisions need the last snapshot before it. */
 static bool is_in_period(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
                          size_t at)
 {
-    int64_t start_s = seconds_of(retention->verified.time) - retention->keep_for_s;
+    int64_t start_s = backup_time_s(retention->verified.time) - retention->keep_for_s;
 
-    for (size_t i = at + 1; retention->keep_for_s > 0 && i < count && seconds_of(names[i].time) < start_s; i++)
+    for (size_t i = at + 1; retention->keep_for_s > 0 && i < count && backup_time_s(names[i].time) < start_s; i++)
         if (supersedes(retention, &names[i], &names[at]))
             return false;
     return retention->keep_for_s > 0;

@@ -34,12 +34,15 @@ uint64_t timeline_listing_start(uint64_t revision)
 
 uint64_t timeline_snapshot_before(const struct timeline *timeline, struct cluster_id cluster, uint64_t time)
 {
-    uint64_t revision = 0;
+    const struct snapshot_name *latest = NULL;
 
-    for (size_t i = 0; i < timeline->snapshot_count; i++)
-        if (is_of(&timeline->snapshots[i], cluster) && timeline->snapshots[i].name.time < time)
-            revision = timeline->snapshots[i].name.revision;
-    return revision;
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        const struct snapshot_name *name = &timeline->snapshots[i].name;
+        if (is_of(&timeline->snapshots[i], cluster) && name->time < time &&
+            (latest == NULL || name->revision >= latest->revision || snapshot_went_back(latest, name)))
+            latest = name;
+    }
+    return latest != NULL ? latest->revision : 0;
 }
 
 uint64_t timeline_snapshot_after(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
@@ -123,19 +126,41 @@ bool timeline_next_cluster_by_time(const struct timeline *timeline, struct timel
     return next != NULL;
 }
 
-/* The rules of snapshot_series_newest(), applied to the segments. */
-struct timeline_choice timeline_choose_newest(const struct timeline *timeline)
+/* The snapshots come first. */
+static struct lineage_file file_at(const struct timeline *timeline, size_t at)
 {
-    const struct snapshot_name *latest = &timeline->snapshots[timeline->snapshot_count - 1].name;
-    struct timeline_choice choice = {.cluster = latest->cluster};
-    uint64_t newest = timeline_extent_of(timeline, latest->cluster).newest;
+    const struct timeline_segment *segment;
 
-    for (struct timeline_extent other = {0}; timeline_next_cluster(timeline, &other);)
-        if (cluster_id_differs(other.cluster, latest->cluster) &&
-            (other.ended > latest->time ||
-             (other.newest > newest && !lineage_supersedes(timeline->lineage, latest->cluster, other.cluster))))
-            choice.rival = other.cluster;
-    return choice;
+    if (at < timeline->snapshot_count) {
+        const struct snapshot_name *name = &timeline->snapshots[at].name;
+        return (struct lineage_file){name->cluster, name->revision, backup_date_s(name->time, name->stored_s),
+                                     .is_segment = false};
+    }
+    segment = &timeline->segments[at - timeline->snapshot_count];
+    return (struct lineage_file){segment->cluster, segment->last, backup_date_s(segment->time, segment->stored_s),
+                                 .is_segment = true};
+}
+
+int64_t timeline_last_write_s(const struct timeline *timeline, struct cluster_id cluster)
+{
+    int64_t last_s = 0;
+
+    for (size_t i = 0; i < timeline->snapshot_count + timeline->segment_count; i++) {
+        const struct lineage_file file = file_at(timeline, i);
+        if (cluster_id_equals(file.cluster, cluster) && file.at_s > last_s)
+            last_s = file.at_s;
+    }
+    return last_s;
+}
+
+bool timeline_add_to_lineage(const struct timeline *timeline, struct lineage *lineage)
+{
+    for (size_t i = 0; i < timeline->snapshot_count + timeline->segment_count; i++) {
+        const struct lineage_file file = file_at(timeline, i);
+        if (!lineage_add_file(lineage, &file))
+            return false;
+    }
+    return true;
 }
 
 static bool ran_together(const struct timeline_extent *one, const struct timeline_extent *other)
@@ -181,7 +206,7 @@ struct timeline_choice timeline_choose_by_time(const struct timeline *timeline, 
             best = one;
     choice = (struct timeline_choice){.cluster = best.cluster};
     for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
-        if (cluster_id_differs(one.cluster, best.cluster) && ran_together(&one, &best))
+        if (cluster_id_differs(one.cluster, best.cluster) && one.began <= time && ran_together(&one, &best))
             add_rival(&choice, one.cluster, preferred);
     return choice;
 }
@@ -254,7 +279,20 @@ static struct timeline_snapshot *snapshot_above(const struct timeline *timeline,
     return best;
 }
 
-static struct timeline_span range_from(const struct timeline *timeline, const struct timeline_snapshot *first)
+const struct timeline_snapshot *timeline_oldest_snapshot(const struct timeline *timeline, struct cluster_id cluster)
+{
+    const struct timeline_snapshot *oldest = NULL;
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        const struct timeline_snapshot *snapshot = &timeline->snapshots[i];
+        if (is_of(snapshot, cluster) && !snapshot->name.is_truncated &&
+            (oldest == NULL || snapshot->name.revision < oldest->name.revision))
+            oldest = snapshot;
+    }
+    return oldest;
+}
+
+struct timeline_span timeline_range_from(const struct timeline *timeline, const struct timeline_snapshot *first)
 {
     struct timeline_chain chain = {.cluster = first->name.cluster, .reached = first->name.revision};
     struct timeline_span range = {.first = chain.reached, .first_time = first->name.time};
@@ -275,7 +313,7 @@ bool timeline_next_span(const struct timeline *timeline, const struct timeline_e
     if (span->last >= extent->newest)
         return false;
     if (next != NULL && (span->last == 0 || next->name.revision == span->last + 1))
-        *span = range_from(timeline, next);
+        *span = timeline_range_from(timeline, next);
     else
         *span = (struct timeline_span){.first = span->last > 0 ? span->last + 1 : extent->oldest,
                                        .last = next != NULL ? next->name.revision - 1 : extent->newest,
@@ -289,7 +327,7 @@ const struct timeline_snapshot *timeline_went_back(const struct timeline *timeli
 {
     for (const struct timeline_snapshot *later = base + 1; later < timeline->snapshots + timeline->snapshot_count;
          later++)
-        if (is_of(later, base->name.cluster) && later->name.revision < base->name.revision)
+        if (snapshot_went_back(&base->name, &later->name))
             return later;
     return NULL;
 }

@@ -13,9 +13,12 @@
 #include <unistd.h>
 
 #include "usher/backup/fold/snapshot_history.h"
+#include "usher/member/join/observe.h"
+#include "usher/member/restore/rules/restore_sources.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/utc_time.h"
 #include "usher/volume/snapshot_file.h"
+#include "usher/volume/wal_header.h"
 
 bool snapshot_read_key(const struct admin_command *admin, struct usher_error *err)
 {
@@ -27,6 +30,24 @@ bool snapshot_read_key(const struct admin_command *admin, struct usher_error *er
 bool snapshot_open_location(const struct admin_command *admin, struct store **out_store, struct usher_error *err)
 {
     return store_open_argument(admin->settings->operands[0], admin->settings, out_store, err);
+}
+
+/* The volume may still have the data of a cluster that a restore has replaced, so the record comes first. */
+void snapshot_set_own_cluster(struct admin_command *admin, struct store *store, struct cluster_id cluster)
+{
+    struct usher_error ignored = {0};
+    struct wal_facts wal;
+
+    if (store_location(store)->is_single)
+        return;
+    observe_record(&admin->usher);
+    if (!cluster_id_is_known(cluster))
+        cluster = restore_target_cluster(&admin->usher.record);
+    if (!cluster_id_is_known(cluster)) {
+        wal_header_read(admin->settings->data_dir, admin->settings->wal_dir, &wal, &ignored);
+        cluster = wal.state == WAL_IDS ? wal.cluster : cluster;
+    }
+    store_set_own_cluster(store, cluster, &admin->usher.record);
 }
 
 struct store_limits snapshot_limits(const struct admin_command *admin, struct deadline by)
@@ -85,8 +106,8 @@ void snapshot_print_history(const struct admin_command *admin, const struct time
                     result->continues_to);
     if (result->ends_before_target[0] != '\0')
         admin_print(admin, "warning: %s", result->ends_before_target);
-    if (result->later_copy[0] != '\0')
-        admin_print(admin, "warning: %s", result->later_copy);
+    if (result->other_history[0] != '\0')
+        admin_print(admin, "warning: %s", result->other_history);
     if (result->unknown_ttls > 0)
         admin_print(admin,
                     "warning: the backup lacks the TTL of %" PRIu64 " lease%s that ended after revision %" PRIu64
@@ -126,7 +147,7 @@ static void print_result(const struct admin_command *admin, const char *location
         admin_print(admin, "warning: %s", space_warning);
 }
 
-enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_error *err)
+enum usher_exit snapshot_check(struct admin_command *admin, struct usher_error *err)
 {
     const struct settings *settings = admin->settings;
     const char *location = settings->operands[0], *space_warning = NULL;
@@ -138,6 +159,7 @@ enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_e
     bool is_intact = snapshot_open_location(admin, &store, err);
 
     if (is_intact) {
+        snapshot_set_own_cluster(admin, store, (struct cluster_id){0});
         is_intact = timeline_fetch(&(struct timeline_request){.store = store, .limits = &limits}, NULL, &history, err);
         result = *store_result(store);
         location = store_fetched(store);
@@ -193,7 +215,7 @@ static void print_copies(const struct store_entry *entries, size_t count)
         while (entries[i].is_copy && !cluster_id_equals(entries[first].name.cluster, entries[i].name.cluster))
             first++;
         if (entries[i].is_copy && first == i)
-            fprintf(stderr, "Cluster %" PRIx64 " is a copy. A restore takes its data only if you name its snapshot.\n",
+            fprintf(stderr, "Cluster %" PRIx64 " is a copy: the cluster that it was restored from went on running.\n",
                     entries[i].name.cluster.value);
     }
 }

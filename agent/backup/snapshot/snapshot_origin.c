@@ -8,6 +8,21 @@
 
 enum { WRITE_MS = 10 * 1000 }; /* the sidecar gives up on a snapshot that reports no progress for 45 s */
 
+/* A cluster that was replaced before its first snapshot has no marker, and would break the chain of parents. */
+static bool mark_predecessors(const struct set_record *record, struct store *store, const struct lineage_marker *own,
+                              const struct store_limits *limits, struct usher_error *err)
+{
+    struct lineage_marker restores[FORGOTTEN_MAX];
+    size_t count = lineage_recorded_restores(record, own->cluster, restores);
+
+    for (size_t i = 1; i < count && !cluster_id_equals(record->snapshot.cluster, own->cluster); i++) {
+        restores[i].at_s = own->at_s;
+        if (!store_write_marker(store, &restores[i], limits, err))
+            return false;
+    }
+    return true;
+}
+
 void snapshot_record_origin(const struct admin_command *admin, const struct snapshot_target *target,
                             struct cluster_id cluster, struct deadline by)
 {
@@ -24,7 +39,10 @@ void snapshot_record_origin(const struct admin_command *admin, const struct snap
         (void)cluster_origin_merge(&marker.origin, &saved);
     else
         admin_print(admin, "warning: %s", why.text);
-    if (cluster_origin_is_known(&marker.origin) && !store_write_marker(target->store, &marker, &limits, &why))
+    if (!cluster_origin_is_known(&marker.origin))
+        return;
+    if (!store_write_marker(target->store, &marker, &limits, &why) ||
+        !mark_predecessors(&admin->usher.record, target->store, &marker, &limits, &why))
         admin_print(admin, "warning: cannot record in the backup location which cluster this one was restored from: %s",
                     why.text);
 }

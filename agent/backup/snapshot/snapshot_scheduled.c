@@ -106,7 +106,6 @@ bool scheduled_check_location(struct scheduled_run *run, const struct endpoint_v
         return true;
     limits = snapshot_limits(run->admin, deadline_in_ms(LIST_MS));
     /* Write-only credentials are recommended, so a location that cannot be listed must not stop the backups. */
-    store_set_running_cluster(run->target->store, member->cluster);
     is_listed = store_list(run->target->store, &limits, &entries, &count, &why);
     if (is_listed && count > 0 &&
         (facts.revision == EMPTY_REVISION || !cluster_id_equals(entries[count - 1].name.cluster, facts.cluster)))

@@ -29,7 +29,7 @@ static bool publish(const char *from, const char *to, struct usher_error *err)
     return errno == EEXIST ? refuse_existing(to, err) : usher_error_errno(err, errno, "cannot create %s", to);
 }
 
-static bool write_file(const struct admin_command *admin, struct store *store, struct timeline_result *out,
+static bool write_file(struct admin_command *admin, struct store *store, struct timeline_result *out,
                        struct usher_error *err)
 {
     const struct history_settings *history = &admin->settings->history;
@@ -42,6 +42,7 @@ static bool write_file(const struct admin_command *admin, struct store *store, s
     snprintf(path, sizeof path, "%s", history->write_to);
     if (!scratch_create(dirname(path), &scratch, err))
         return false;
+    snapshot_set_own_cluster(admin, store, (struct cluster_id){0});
     is_written = timeline_fetch(&request, scratch.copy, out, err) && publish(scratch.copy, history->write_to, err);
     scratch_close(&scratch);
     return is_written;

@@ -31,6 +31,7 @@ bool store_open(const char *text, const struct settings *settings, char *const e
         return usher_error_set(err, "out of memory");
     store->file = (struct atomic_file){.fd = -1, .directory = -1};
     store->encoding = settings->encoding;
+    store->reader.named = settings->history.cluster;
     if (!store_location_parse(text, &store->location, err) ||
         (store->location.kind == STORE_S3 && !open_s3(store, settings, environment, err))) {
         store_close(store);

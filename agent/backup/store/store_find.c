@@ -8,6 +8,7 @@
 #include "backup/store/s3/s3.h"
 #include "store_lineage.h"
 #include "usher/util/bounded_text.h"
+#include "usher/util/utc_time.h"
 
 enum { SHOWN_MAX = 5, SHOWN_NAME_BYTES = 200 };
 
@@ -89,87 +90,95 @@ static bool location_of(const struct store *store, const struct snapshot_name *n
     return store_location_join(&store->location, text, out, err);
 }
 
-/* Only the user can choose between the two candidates. */
-static bool refuse_ambiguous(struct store *store, const struct snapshot_name *at, const struct snapshot_name *other,
-                             bool are_two_clusters, struct usher_error *err)
+static bool refuse_lower_revision(struct store *store, const struct snapshot_name *highest,
+                                  const struct snapshot_name *latest, struct usher_error *err)
 {
-    char location[STORE_TEXT_BYTES], other_location[STORE_TEXT_BYTES];
-    struct store_location found, another;
+    char highest_text[STORE_TEXT_BYTES], latest_text[STORE_TEXT_BYTES];
+    struct store_location highest_file, latest_file;
 
-    if (!location_of(store, at, &found, err) || !location_of(store, other, &another, err))
+    if (!location_of(store, highest, &highest_file, err) || !location_of(store, latest, &latest_file, err))
         return false;
-    store_location_format(&found, location);
-    store_location_format(&another, other_location);
+    store_location_format(&highest_file, highest_text);
+    store_location_format(&latest_file, latest_text);
     store->result.reason = REASON_STORE_AMBIGUOUS;
-    if (are_two_clusters) {
-        usher_error_set(err, "two clusters write their snapshots to the same backup location");
-        usher_error_seen(err, "the newest of each are %s and %s", location, other_location);
-        usher_error_next(err, "specify the snapshot to use, and give each cluster its own backup location");
-    } else {
-        usher_error_set(err, "the latest snapshot has a lower revision than an earlier one");
-        usher_error_seen(err,
-                         "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old "
-                         "data, or a clock was wrong",
-                         other_location, location);
-        usher_error_next(err, "specify the snapshot to use. For the old data, that is %s", other_location);
+    usher_error_set(err, "the latest snapshot has a lower revision than an earlier one");
+    usher_error_seen(err,
+                     "%s has a higher revision than the latest, %s: a new cluster was bootstrapped without the old "
+                     "data, or a clock was wrong",
+                     highest_text, latest_text);
+    usher_error_next(err, "specify the snapshot to use. For the old data, that is %s", highest_text);
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
+}
+
+static bool is_listed_before(const struct lineage_cluster *one, const struct lineage_cluster *other)
+{
+    return one->changed_by_s != other->changed_by_s ? one->changed_by_s > other->changed_by_s : one < other;
+}
+
+/* The latest change comes first. `previous` NULL gives the first candidate. */
+static const struct lineage_cluster *next_candidate(const struct lineage *lineage,
+                                                    const struct lineage_cluster *previous)
+{
+    const struct lineage_cluster *next = NULL;
+
+    for (const struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++)
+        if (lineage_is_head(one) && (previous == NULL || is_listed_before(previous, one)) &&
+            (next == NULL || is_listed_before(one, next)))
+            next = one;
+    return next;
+}
+
+static void list_candidates(const struct lineage *lineage, struct usher_error *err)
+{
+    const struct lineage_cluster *one = next_candidate(lineage, NULL);
+    char time[UTC_TIME_BYTES];
+
+    for (size_t count = 0; one != NULL && count < SHOWN_MAX; count++, one = next_candidate(lineage, one)) {
+        usher_error_seen(err, "%scluster %" PRIx64, count > 0 ? "; " : "", one->id.value);
+        if (one->parent != NULL)
+            usher_error_seen(err, ", restored from %" PRIx64 ",", one->parent->id.value);
+        usher_error_seen(err, " saved its last change, revision %" PRIu64 ", at %s", one->newest,
+                         utc_time_text(one->changed_by_s, UTC_RFC3339, time));
     }
-    return usher_error_exit(err, USHER_EXIT_REFUSED);
+    if (one != NULL)
+        usher_error_seen(err, "; `etcd-usher snapshot LOCATION --list` shows more clusters");
 }
 
-/* `original` is NULL if no other cluster has a snapshot. */
-static bool refuse_copy(struct store *store, const struct snapshot_name *copy, const struct snapshot_name *original,
-                        struct usher_error *err)
+/* `missing` is the chosen cluster, which has no snapshot; 0 = none could be chosen. */
+static bool ask_for_cluster(struct store *store, struct cluster_id missing, struct usher_error *err)
 {
-    char location[STORE_TEXT_BYTES], original_location[STORE_TEXT_BYTES] = "";
-    struct store_location found, another;
-
-    if (!location_of(store, copy, &found, err) || (original != NULL && !location_of(store, original, &another, err)))
-        return false;
-    store_location_format(&found, location);
-    if (original != NULL)
-        store_location_format(&another, original_location);
-    store->result.reason = REASON_STORE_AMBIGUOUS;
-    usher_error_set(err,
-                    "the only recent snapshots in the backup location are those of a copy, which may have taken over");
-    usher_error_seen(err, "the copy's newest is %s. The original's %s%s", location,
-                     original != NULL ? "is over a week older: " : "are gone", original_location);
-    usher_error_next(err, "specify the snapshot to use");
+    store->result.reason = cluster_id_is_known(missing) ? REASON_STORE_NOT_FOUND : REASON_STORE_AMBIGUOUS;
+    if (cluster_id_is_known(missing))
+        usher_error_set(err, "the backup location has no snapshot of cluster %" PRIx64, missing.value);
+    else
+        usher_error_set(err, "the backup location has the histories of two clusters or more");
+    list_candidates(store->lineage, err);
+    usher_error_next(err, "name the cluster whose data you want with --from-cluster=ID (chart: restore.fromCluster)");
     return usher_error_exit(err, USHER_EXIT_REFUSED);
-}
-
-/* Returns the number of the other snapshots, which it moves to the front. */
-static size_t drop_copies(const struct lineage *lineage, const struct name_list *list)
-{
-    size_t kept = 0;
-
-    for (size_t i = 0; i < list->count; i++)
-        if (!lineage_is_copy(lineage, list->names[i].cluster))
-            list->names[kept++] = list->names[i];
-    return kept;
 }
 
 static bool choose(struct store *store, const struct name_list *list, struct store_location *out,
                    struct usher_error *err)
 {
-    const struct snapshot_name latest = list->count > 0 ? list->names[list->count - 1] : (struct snapshot_name){0};
-    size_t at = 0, other = 0, count;
+    const struct lineage_cluster *latest;
+    const struct snapshot_name *newest;
 
-    if (list->count > 0 && !store_read_lineage(store, list, err))
+    if (list->count == 0)
+        return explain_no_snapshot(store, err);
+    if (!store_read_lineage(store, list, err))
         return false;
-    count = drop_copies(store->lineage, list);
-    if (count == 0 && list->count > 0)
-        return refuse_copy(store, &latest, NULL, err);
-    if (count > 0 &&
-        snapshot_time_to_unix(latest.time) - snapshot_time_to_unix(list->names[count - 1].time) > COPY_TAKES_OVER_S)
-        return refuse_copy(store, &latest, &list->names[count - 1], err);
-    switch (snapshot_series_newest(list->names, count, store->lineage, &at, &other)) {
-    case SNAPSHOT_NEWEST_FOUND: return location_of(store, &list->names[at], out, err);
-    case SNAPSHOT_NEWEST_OF_TWO: return refuse_ambiguous(store, &list->names[at], &list->names[other], true, err);
-    case SNAPSHOT_NEWEST_LACKS_WRITES:
-        return refuse_ambiguous(store, &list->names[at], &list->names[other], false, err);
-    case SNAPSHOT_NEWEST_UNKNOWN: break;
-    }
-    return explain_no_snapshot(store, err);
+    store->choice = lineage_choose(store->lineage, store->reader);
+    if (store->choice.head == NULL)
+        return ask_for_cluster(store, store->reader.named, err);
+    lineage_select(store->lineage, store->choice.head->id);
+    latest = store->choice.latest;
+    newest = snapshot_series_newest(list->names, list->count, latest->id, latest->selected_until_s);
+    if (newest == NULL)
+        return ask_for_cluster(store, store->choice.head->id, err);
+    for (size_t i = list->count; i-- > 0;)
+        if (snapshot_went_back(newest, &list->names[i]))
+            return refuse_lower_revision(store, newest, &list->names[i], err);
+    return location_of(store, newest, out, err);
 }
 
 /* Other tools' snapshots need not end in .db, so such a name is tried as a folder, then as a single snapshot. */

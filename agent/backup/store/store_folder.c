@@ -3,11 +3,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "backup/store/s3/s3.h"
 
-enum { NAME_LIST_MAX = 1000 * 1000 };
+enum {
+    NAME_LIST_MAX = 1000 * 1000,
+    YEAR_2020_S = 1577836800, /* no backup is that old, so an earlier date is a placeholder */
+    CLOCK_SKEW_S = 60,
+    SECTOR_BYTES = 512,
+    PACKED_LEAST_BYTES = 100, /* less than the meta pages and the checksum of an empty database take */
+};
+
+int64_t folder_item_stored_s(const struct folder_item *item)
+{
+    return item->modified_s >= YEAR_2020_S && item->modified_s <= UINT32_MAX ? item->modified_s : 0;
+}
 
 bool store_location_join(const struct store_location *folder, const char *name, struct store_location *out,
                          struct usher_error *err)
@@ -79,6 +91,14 @@ static bool ensure_capacity(struct name_list *list, struct usher_error *err)
     return true;
 }
 
+static bool is_truncated(const struct folder_item *item, enum snapshot_encoding encoding)
+{
+    if (!item->has_size)
+        return false;
+    return encoding == SNAPSHOT_PLAIN ? item->bytes % SECTOR_BYTES != SNAPSHOT_CHECKSUM_BYTES
+                                      : item->bytes < PACKED_LEAST_BYTES;
+}
+
 static bool name_list_add(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct name_list *list = self;
@@ -88,6 +108,9 @@ static bool name_list_add(void *self, const struct folder_item *item, struct ush
         return true;
     if (!ensure_capacity(list, err))
         return false;
+    name.stored_s = folder_item_stored_s(item);
+    name.is_future = backup_date_s(name.time, name.stored_s) > (int64_t)time(NULL) + CLOCK_SKEW_S;
+    name.is_truncated = is_truncated(item, name.encoding);
     list->names[list->count++] = name;
     return true;
 }

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/continuous/timeline_parts.h"
 #include "backup/store/s3/s3.h"
 #include "objects.h"
-#include "usher/backup/continuous/timeline.h"
 #include "usher/util/bounded_text.h"
 #include "usher/util/utc_time.h"
 
@@ -87,54 +87,55 @@ bool store_write_marker(struct store *store, const struct lineage_marker *marker
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
-void store_set_running_cluster(struct store *store, struct cluster_id cluster) { store->running = cluster; }
+void store_set_own_cluster(struct store *store, struct cluster_id cluster, const struct set_record *record)
+{
+    store->reader.own = cluster;
+    store->restore_count = lineage_recorded_restores(record, cluster, store->restores);
+}
+
+static bool refuse_too_many(struct usher_error *err)
+{
+    usher_error_set(err, "the backup location has the files of more than %d clusters", LINEAGE_MAX);
+    return usher_error_next(err, "give the full name of a snapshot. Delete the files of clusters that you no longer "
+                                 "need, with their markers in " LINEAGE_FOLDER "/");
+}
 
 static bool add_marker(void *self, const struct folder_item *item, struct usher_error *err)
 {
     struct lineage_marker marker;
 
-    if (item->is_folder || !marker_name_read(item->name, &marker) || lineage_add_marker(self, &marker))
-        return true;
-    usher_error_set(err, "the backup location has the markers of more than %d clusters", LINEAGE_MAX);
-    return usher_error_next(err,
-                            "give the full item->name of a snapshot. Delete the files of clusters that you no longer "
-                            "need, with their markers in " LINEAGE_FOLDER "/");
+    return item->is_folder || !marker_name_read(item->name, &marker) || lineage_add_marker(self, &marker) ||
+           refuse_too_many(err);
 }
 
-static bool add_segments(struct store *store, const struct store_limits *limits, struct usher_error *err)
+static bool add_to_lineage(const struct store *store, const struct timeline *timeline)
 {
-    struct timeline timeline;
+    bool has_room = true;
 
-    if (!timeline_list(store, limits, TIMELINE_TAILS, &timeline, err))
-        return false;
-    timeline_add_to_lineage(&timeline, store->lineage);
-    timeline_free(&timeline);
-    return true;
-}
-
-bool store_read_markers(struct store *store, const struct name_list *snapshots, struct usher_error *err)
-{
-    const struct store_limits limits = store->limits;
-    struct lineage *lineage = calloc(1, sizeof *lineage);
-
-    if (lineage == NULL)
-        return usher_error_set(err, "out of memory");
-    free(store->lineage);
-    store->lineage = lineage;
-    lineage->running = store->running;
-    if (!store_object_list(store, LINEAGE_FOLDER,
-                           &(struct folder_visitor){.prefix = "", .self = lineage, .visit = add_marker}, &limits, err))
-        return false;
-    for (size_t i = 0; i < snapshots->count; i++)
-        lineage_add_write(lineage, snapshots->names[i].cluster, snapshot_time_to_unix(snapshots->names[i].time));
-    lineage_judge(lineage);
-    return true;
+    for (size_t i = 0; has_room && i < store->restore_count; i++)
+        has_room = lineage_add_marker(store->lineage, &store->restores[i]);
+    return has_room && timeline_add_to_lineage(timeline, store->lineage);
 }
 
 bool store_read_lineage(struct store *store, const struct name_list *snapshots, struct usher_error *err)
 {
     const struct store_limits limits = store->limits;
+    struct timeline timeline = {0};
+    bool is_read;
 
-    return store_read_markers(store, snapshots, err) &&
-           (!lineage_is_open(store->lineage) || add_segments(store, &limits, err));
+    free(store->lineage);
+    store->choice = (struct lineage_choice){0};
+    store->lineage = calloc(1, sizeof *store->lineage);
+    if (store->lineage == NULL)
+        return usher_error_set(err, "out of memory");
+    is_read = store_object_list(store, LINEAGE_FOLDER,
+                                &(struct folder_visitor){.prefix = "", .self = store->lineage, .visit = add_marker},
+                                &limits, err) &&
+              timeline_set_snapshots(&timeline, snapshots->names, snapshots->count, err) &&
+              timeline_list_for_lineage(store, &limits, &timeline, err) &&
+              (add_to_lineage(store, &timeline) || refuse_too_many(err));
+    timeline_free(&timeline);
+    if (is_read)
+        lineage_judge(store->lineage);
+    return is_read;
 }

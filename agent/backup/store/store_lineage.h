@@ -17,9 +17,7 @@ bool marker_name_read(const char *text, struct lineage_marker *out);
 /* Writes the marker into the store's folder. That it exists already is a success. */
 USHER_MUST_CHECK bool store_write_marker(struct store *store, const struct lineage_marker *marker,
                                          const struct store_limits *limits, struct usher_error *err);
-/* Lists the markers, and replaces store->lineage by their judgement. `snapshots` are those of the folder. */
-USHER_MUST_CHECK bool store_read_markers(struct store *store, const struct name_list *snapshots,
-                                         struct usher_error *err);
-/* Likewise, and also lists the segments if they could reveal a copy. */
+/* Replaces store->lineage by the judgement of the folder, whose snapshots are `snapshots`. It lists the markers and, if
+ * there are several clusters, their latest segments. */
 USHER_MUST_CHECK bool store_read_lineage(struct store *store, const struct name_list *snapshots,
                                          struct usher_error *err);

@@ -20,6 +20,9 @@ struct folder_item {
     bool is_folder;
 };
 
+/* The store's date of a backup file, in Unix time. It fits into 32 bits; 0 = unknown. */
+int64_t folder_item_stored_s(const struct folder_item *item);
+
 struct folder_visitor {
     const char *prefix; /* only names that start with it are visited; "" = all */
     bool (*visit)(void *self, const struct folder_item *item, struct usher_error *err); /* false aborts, with err */
@@ -42,7 +45,6 @@ struct source_sink {
     struct byte_sink content;
 };
 
-struct lineage;
 struct s3;
 
 struct store {
@@ -56,8 +58,11 @@ struct store {
     uint64_t stored_bytes;                 /* after encoding */
     struct encoder *encoder;               /* of the current write; NULL = it is stored as given */
     struct atomic_file file;               /* used if the location is a directory */
-    struct cluster_id running;             /* of store_set_running_cluster() */
-    struct lineage *lineage;               /* owned; as of the last listing of the folder. NULL = none */
+    struct lineage_reader reader;
+    struct lineage_marker restores[FORGOTTEN_MAX]; /* that led to the reader's own cluster */
+    size_t restore_count;
+    struct lineage_choice choice; /* of the last store_find() in a folder; it points into `lineage` */
+    struct lineage *lineage;      /* owned; as of the last listing of the folder. NULL = none */
     struct store_deletions deleted;
     struct s3 *s3; /* NULL unless the location is in S3 */
 };

@@ -26,9 +26,13 @@ static void note_failure(struct fetch_watch *fetch, const struct message *messag
 static bool start(struct usher *usher, const char *path, int64_t now_ms)
 {
     const struct world *world = usher->world;
-    const char *const arguments[] = {usher->settings->restore_from, path, "--scheduled", NULL};
+    const struct cluster_id named = usher->settings->history.cluster;
+    char flag[sizeof "--from-cluster=" + ID_TEXT_BYTES];
+    const char *const arguments[] = {usher->settings->restore_from, path, "--scheduled",
+                                     cluster_id_is_known(named) ? flag : NULL, NULL};
     struct usher_error err = {0};
 
+    snprintf(flag, sizeof flag, "--from-cluster=%llx", (unsigned long long)named.value);
     usher->observed.fetch.began_at_ms = now_ms;
     if (world->jobs.start(world->self, &fetch_job, arguments, 0, &err))
         return true;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "restore_choice.h"
+#include "usher/backup/rules/snapshot_series.h"
 #include "usher/cluster/record_restore.h"
 #include "usher/cluster/version.h"
 #include "usher/member/restore/rules/restore_join.h"
@@ -68,6 +69,8 @@ static bool came_from_folder(const struct restore_facts *facts)
     const char *location = facts->local->record->restore.location;
     size_t length = facts->folder != NULL ? strlen(facts->folder) : 0;
 
+    if (cluster_id_differs(facts->named_cluster, snapshot_cluster_in_name(location)))
+        return false;
     return length > 0 && strncmp(location, facts->folder, length) == 0 &&
            (location[length] == '/' || strcmp(location + length, RESTORE_LIVE RESTORE_TARGETED) == 0);
 }

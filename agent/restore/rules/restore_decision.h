@@ -40,13 +40,14 @@ struct restore_decision {
 
 struct restore_facts {
     enum restore_mode mode;
-    bool allows_older;        /* --allow-older */
-    bool is_again;            /* --again */
-    struct cluster_id joins;  /* --join=CLUSTER_ID; 0 = not named */
-    bool is_outage_confirmed; /* the user's consent was given while the cluster had no quorum */
-    const char *folder;       /* the backup location, if the user asked for its newest snapshot; else NULL */
-    bool has_target;          /* --to-revision or --to-time */
-    uint64_t to_revision;     /* 0 = not given */
+    bool allows_older;               /* --allow-older */
+    bool is_again;                   /* --again */
+    struct cluster_id joins;         /* --join=CLUSTER_ID; 0 = not named */
+    bool is_outage_confirmed;        /* the user's consent was given while the cluster had no quorum */
+    const char *folder;              /* the backup location, if the user asked for its newest snapshot; else NULL */
+    bool has_target;                 /* --to-revision or --to-time */
+    struct cluster_id named_cluster; /* --from-cluster; 0 = none */
+    uint64_t to_revision;            /* 0 = not given */
     uint64_t folder_revision; /* without a target: the newest change in the segments of `folder`; 0 = it has none */
 
     /* this member's own; local->record is the set record, local->snapshot the staged file */

@@ -382,6 +382,7 @@ env: {{- include "etcd.s3Env" . | nindent 2 }}
   - {name: USHER_USERS_FILE, value: /etc/etcd/users/users.json}
   {{- end }}
 restoreFrom: {{ .Values.restore.from | quote }}
+restoreFromCluster: {{ .Values.restore.fromCluster | default "" | quote }}
 resetRootPassword: {{ .Values.restore.resetRootPassword | default false }}
 decryptionKeySecret: {{ .Values.restore.decryptionKeySecret | default "" | quote }}
 volumeMounts:

@@ -162,6 +162,13 @@ spec:
           annotations:
             summary: 'The last successful backup of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} is older than twice the backup interval. `etcd-usher status` in each pod shows the cause.'
             runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdSnapshotOld") }}
+        - alert: EtcdRestoreBlocked
+          expr: count(etcd_usher_backup_restore_blocked{ {{- $of -}} } == 1) > 0
+          for: 15m
+          labels: {severity: critical}
+          annotations:
+            summary: 'A restore from the backup location of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} would fail, ask for a cluster, or take the data of another one. `etcd-usher status` in each pod shows the cause.'
+            runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdRestoreBlocked") }}
         {{- if ne (include "etcd-usher.duration" .Values.snapshots.changes | default "off") "off" }}
         - alert: EtcdContinuousBackupBehind
           expr: max(etcd_usher_changes_lag_seconds{ {{- $of -}} }) > 3 * max(etcd_usher_changes_interval_seconds{ {{- $of -}} }) + 60

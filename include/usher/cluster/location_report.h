@@ -21,8 +21,8 @@ bool cluster_origin_merge(struct cluster_origin *known, const struct cluster_ori
 
 enum location_state {
     LOCATION_UNVERIFIED = 0, /* it was not listed yet, or the last listing failed */
-    LOCATION_VERIFIED,       /* its files reached the revision that the agent reported */
-    LOCATION_INCOMPLETE,     /* they did not */
+    LOCATION_VERIFIED,       /* a restore would reach the revision that the agent reported */
+    LOCATION_INCOMPLETE,     /* it would not */
 };
 
 enum { LOCATION_PROBLEM_BYTES = 400 };
@@ -32,7 +32,9 @@ struct location_status {
     int64_t checked_at_ms;                /* monotonic; valid unless UNVERIFIED */
     uint64_t revision;                    /* that its files reached; 0 = it had no snapshot of this cluster */
     int64_t lost_snapshot_at_s;           /* a new snapshot is due while the last one has this time; 0 = none is */
-    char problem[LOCATION_PROBLEM_BYTES]; /* why the last listing failed; "" = it did not */
+    char problem[LOCATION_PROBLEM_BYTES]; /* why a restore would fail, or the last listing did; "" = neither */
+    int64_t oldest_s, newest_s;           /* the restorable period, in Unix time; 0 = unknown */
+    bool is_recovery_blocked;             /* --restore-from would ask for a cluster, or take another one */
 };
 
 /* Identifies the server of a backup location by the text of --s3-endpoint. Never 0. */

@@ -11,7 +11,7 @@
       "check the location; `etcd-usher snapshot LOCATION --list` shows what a folder contains")                        \
     X(1203, STORE_AMBIGUOUS, "snapshot-ambiguous", "Snapshots",                                                        \
       "the newest snapshot in this folder cannot be chosen safely",                                                    \
-      "name one snapshot; `etcd-usher snapshot LOCATION --list` shows them")                                           \
+      "name a cluster with --from-cluster=ID, or one snapshot; `etcd-usher snapshot LOCATION --list` shows them")      \
     X(1204, STORE_INCOMPLETE, "snapshot-incomplete", "Snapshots",                                                      \
       "the snapshot is truncated, or its checksum does not match", "transfer it again, or use another snapshot")       \
     X(1205, STORE_UNSUPPORTED, "snapshot-format-unsupported", "Snapshots",                                             \
@@ -39,7 +39,12 @@
       "give --decryption-key the private key of a recipient that was set when the backup was written; after a key "    \
       "rotation, put the old and the new key into one file")                                                           \
     X(1224, STORE_TWO_WRITERS, "snapshot-two-writers", "Snapshots", "two clusters write to the same backup location",  \
-      "give each cluster a backup location of its own (chart: snapshots.to). For a rehearsal, turn its backups off")   \
+      "let only production use it (chart: snapshots.to), and then move the other cluster's files out "                 \
+      "(docs/backup-restore.md, End a fork)")                                                                          \
     X(1225, STORE_LOST, "snapshot-missing", "Snapshots", "the backup location lacks backups that were saved to it",    \
       "the agent takes a new snapshot. Find out what has deleted the files, such as a lifecycle rule that is shorter " \
-      "than the backup interval")
+      "than the backup interval")                                                                                      \
+    X(1226, STORE_UNRESTORABLE, "backup-not-restorable", "Snapshots",                                                  \
+      "a restore from the backup location would not give this cluster's newest data",                                  \
+      "take a snapshot. If this lasts, keep the files, and set another location (docs/disaster-recovery.md, A backup " \
+      "has two histories)")

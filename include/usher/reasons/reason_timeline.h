@@ -9,7 +9,7 @@
       "choose another target; `etcd-usher snapshot LOCATION --list` shows what can be restored")                       \
     X(1622, TIMELINE_AMBIGUOUS, "target-ambiguous", "Snapshots",                                                       \
       "the backup location has the history of two clusters, and either could be meant",                                \
-      "name a snapshot of the cluster that you mean, and add --to-revision or --to-time")                              \
+      "name the cluster that you mean with --from-cluster=ID")                                                         \
     X(1623, TIMELINE_DIVERGED, "backup-diverged", "Snapshots",                                                         \
       "the backup has two histories of one cluster, as after a start from older volumes",                              \
       "give the full name of a snapshot, without a target, to restore it alone. Or move the snapshots and segments "   \

@@ -55,6 +55,7 @@ struct history_target {
 struct history_settings {
     struct history_target to;
     struct history_target start; /* changes: --from-revision or --from-time */
+    struct cluster_id cluster;   /* --from-cluster: whose history is read from a backup location; 0 = not set */
     char from[PATH_BYTES];       /* undelete, changes: a snapshot or a backup location; "" = not set */
     char write_to[PATH_BYTES];   /* snapshot --write; "" = not set */
     bool overwrites;             /* undelete --overwrite */

@@ -1,4 +1,8 @@
-/* Which clusters of a backup location are copies, and the names of the markers that tell. */
+/* Whose history a restore reads, and the names of the markers.
+ *
+ * A location is a list of words. "p5@100" is a snapshot of cluster p with revision 5 at time 100, and "p+5@100" is a
+ * segment. "r<p@200" says that r was restored from the backup of p at 200, and "r<p@200!" that it was marked as a copy.
+ * "q=p" says that q has replaced p. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "backup/store/store_lineage.h"
@@ -14,175 +19,117 @@ static struct lineage lineage;
 
 static struct cluster_id id(char letter) { return (struct cluster_id){(uint64_t)letter}; }
 
-static int set_up(void **state)
+static void add_word(const char *word)
 {
-    (void)state;
+    const char *at = strchr(word, '@');
+    int64_t at_s = at != NULL ? strtoll(at + 1, NULL, 10) : 0;
+    struct lineage_marker marker = {.cluster = id(word[0]), .is_copy = strchr(word, '!') != NULL};
+
+    if (word[1] == '=')
+        marker.origin.replaced = id(word[2]);
+    if (word[1] == '<')
+        marker.origin = (struct cluster_origin){.source = id(word[2]), .restored_at_s = at_s};
+    if (cluster_origin_is_known(&marker.origin))
+        assert_true(lineage_add_marker(&lineage, &marker));
+    else
+        assert_true(lineage_add_file(
+            &lineage, &(struct lineage_file){id(word[0]), strtoull(word + 1, NULL, 10), at_s, word[1] == '+'}));
+}
+
+static void list(const char *location)
+{
+    char words[200];
+
     memset(&lineage, 0, sizeof lineage);
-    return 0;
-}
-
-static void writes(char cluster, int64_t at_s) { lineage_add_write(&lineage, id(cluster), at_s); }
-
-static void is_restored(char cluster, char parent, int64_t at_s)
-{
-    assert_true(
-        lineage_add_marker(&lineage, &(struct lineage_marker){id(cluster), at_s + 1, {{0}, id(parent), at_s}, false}));
-}
-
-static void replaces(char cluster, char parent, int64_t at_s)
-{
-    assert_true(
-        lineage_add_marker(&lineage, &(struct lineage_marker){id(cluster), at_s, {.replaced = id(parent)}, false}));
-}
-
-/* The letters of the copies, in alphabetical order. */
-static void assert_copies(const char *expected)
-{
-    char actual[27] = "";
-
+    snprintf(words, sizeof words, "%s", location);
+    for (const char *word = strtok(words, " "); word != NULL; word = strtok(NULL, " "))
+        add_word(word);
     lineage_judge(&lineage);
-    for (char letter = 'a'; letter <= 'z'; letter++)
-        if (lineage_is_copy(&lineage, id(letter)))
-            actual[strlen(actual)] = letter;
-    assert_string_equal(actual, expected);
 }
 
-static void a_cluster_is_a_copy_once_its_parent_writes_again(void **state)
+#define RECOVERED "p5@100 r<p@200 r9@201 "
+
+static void a_history_is_chosen_or_left_to_the_user(void **state)
 {
+    static const struct {
+        const char *what, *location;
+        char own, named, latest; /* 0 = none */
+    } rows[] = {
+        {"the only chain", RECOVERED "q=r q12@300", 0, 0, 'q'},
+        {"a link without files", "p5@100 q=p r=q r9@300", 0, 0, 'r'},
+        {"a successor without files", "p5@100 r<p@200", 0, 0, 'p'},
+        {"a successor whose clock is behind", "p5@100 q=p q3@90", 0, 0, 'q'},
+        {"a split brain", "p5@100 q=p q9@200 p+6@300", 0, 0, 0},
+        {"the lost site repeats a segment", RECOVERED "p+5@300", 0, 0, 'r'},
+        {"the lost site takes a snapshot", RECOVERED "p5@300", 0, 0, 0},
+        {"that snapshot has writes of an unknown time", RECOVERED "p6@300", 0, 0, 0},
+        {"the parent has changed between two later snapshots", RECOVERED "p5@300 p6@400 r9@500", 0, 0, 'p'},
+        {"the parent has the last change", RECOVERED "p+6@300", 0, 0, 'p'},
+        {"the child has the last change", RECOVERED "p+6@300 r+10@301", 0, 0, 0},
+        {"both changed in one second", RECOVERED "p+6@300 r+10@300", 0, 0, 0},
+        {"the parent was restored in place", RECOVERED "q=p q7@300 q+8@301", 0, 0, 'q'},
+        {"an older agent has seen the fork", RECOVERED "r<p@200!", 0, 0, 0},
+        {"the fork was ended", "r<p@200! r9@201", 0, 0, 'r'},
+        {"two recoveries", RECOVERED "s<p@300 s9@301 s+10@400", 0, 0, 0},
+        {"a stranger", "p5@100 z50@200", 0, 0, 0},
+        {"a stranger beside a fork", RECOVERED "p+6@300 z2@50", 0, 0, 0},
+        {"a restore without a marker", "p5@100 q1000000004@200", 0, 0, 'q'},
+        {"a restored stranger", "p5@100 z=y z1000000004@200", 0, 0, 0},
+        {"an empty cluster after the disaster", "p5@100 e1@150", 0, 0, 0},
+        {"it was given up", RECOVERED "e1@150", 0, 0, 'r'},
+        {"a cycle", "a=b b=a a2@100 b3@110", 0, 0, 0},
+        {"own: the child", RECOVERED "p+6@300", 'r', 0, 'r'},
+        {"own: the parent", RECOVERED, 'p', 0, 'p'},
+        {"own: beside a stranger", "p5@100 z50@200", 'p', 0, 'p'},
+        {"own: before its first snapshot", "p5@100 q=p z50@200", 'q', 0, 'p'},
+        {"own: one foreign history", RECOVERED, 'x', 0, 'r'},
+        {"own: a foreign fork", RECOVERED "p+6@300", 'x', 0, 0},
+        {"own: empty after a reinstall", "p5@100 e1@150", 'e', 0, 0},
+        {"own: empty and alone", "e1@150", 'e', 0, 'e'},
+        {"named", "p5@100 z50@200", 'p', 'z', 'z'},
+        {"named, and absent", "p5@100 q=p", 'p', 'q', 0},
+    };
+
     (void)state;
-    writes('p', 100);
-    is_restored('d', 'p', 100);
-    assert_copies("");
-    assert_true(lineage_is_open(&lineage));
-    writes('p', 101);
-    assert_copies("d");
-    assert_false(lineage_is_open(&lineage));
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct lineage_cluster *latest;
+        list(rows[i].location);
+        latest = lineage_choose(&lineage, (struct lineage_reader){id(rows[i].named), id(rows[i].own)}).latest;
+        if (latest != lineage_find(&lineage, id(rows[i].latest)))
+            fail_msg("%s: %c", rows[i].what, latest != NULL ? (char)latest->id.value : '-');
+    }
 }
 
-static void the_children_of_the_running_cluster_are_copies(void **state)
+static void a_history_has_its_source_only_up_to_the_restore(void **state)
 {
     (void)state;
-    writes('p', 100);
-    is_restored('r', 'p', 200);
-    is_restored('d', 'r', 300);
-    lineage.running = id('r');
-    assert_copies("d");
+    list("p=o o2@50 " RECOVERED "q=r q12@300 p+6@400 d<q@500 d20@501");
+    lineage_select(&lineage, id('q'));
+    assert_int_equal(lineage_find(&lineage, id('r'))->selected_until_s, INT64_MAX);
+    assert_int_equal(lineage_find(&lineage, id('p'))->selected_until_s, 200);
+    assert_int_equal(lineage_find(&lineage, id('o'))->selected_until_s, 200);
+    assert_int_equal(lineage_find(&lineage, id('d'))->selected_until_s, 0);
 }
 
-static void a_cluster_that_replaced_its_parent_is_no_copy(void **state)
+static void a_copy_is_a_cluster_whose_source_went_on(void **state)
 {
-    (void)state;
-    replaces('q', 'p', 200);
-    writes('p', 300); /* a split brain, or a clock that is ahead */
-    assert_copies("");
-}
-
-static void a_parent_goes_on_in_the_clusters_that_replace_it(void **state)
-{
-    (void)state;
-    writes('p', 100);
-    is_restored('d', 'p', 200);
-    replaces('q', 'p', 150);
-    assert_copies("");
-    replaces('r', 'q', 250);
-    assert_copies("d");
-}
-
-static void what_descends_from_a_copy_is_a_copy(void **state)
-{
-    (void)state;
-    is_restored('d', 'p', 200);
-    replaces('e', 'd', 300);
-    is_restored('f', 'e', 400);
-    writes('p', 250);
-    assert_copies("def");
-}
-
-static void of_two_children_of_a_lost_cluster_neither_is_a_copy(void **state)
-{
-    (void)state;
-    writes('p', 100);
-    is_restored('d', 'p', 200);
-    is_restored('r', 'p', 300);
-    writes('d', 400);
-    assert_copies("");
-    assert_int_equal(lineage_other_writer(&lineage, id('r'))->id.value, 'd');
-    assert_int_equal(lineage_other_writer(&lineage, id('d'))->id.value, 'r');
-}
-
-static void a_restore_in_place_from_another_clusters_backup_may_be_a_rehearsal(void **state)
-{
-    (void)state;
-    writes('p', 100);
-    replaces('d', 'e', 201);
-    is_restored('d', 'p', 200);
-    assert_copies("");
-    writes('p', 250);
-    assert_copies("d");
-    replaces('q', 'p', 301); /* production takes the copy's data */
-    is_restored('q', 'd', 300);
-    writes('d', 400);
-    assert_copies("d");
-}
-
-static void a_second_recovery_supersedes_one_that_was_given_up(void **state)
-{
-    (void)state;
-    writes('z', 50);
-    writes('p', 100);
-    is_restored('r', 'p', 200);
-    is_restored('s', 'p', 300);
-    assert_copies("");
-    assert_true(lineage_supersedes(&lineage, id('s'), id('r')));
-    assert_false(lineage_supersedes(&lineage, id('r'), id('s')) || lineage_supersedes(&lineage, id('s'), id('z')));
-}
-
-static void a_marker_outlasts_the_parents_files(void **state)
-{
-    (void)state;
-    is_restored('d', 'p', 200);
-    assert_true(lineage_add_marker(&lineage, &(struct lineage_marker){id('d'), 201, {{0}, id('p'), 200}, true}));
-    assert_copies("d");
-    assert_false(lineage_needs_copy_marker(lineage_find(&lineage, id('d'))));
-    writes('d', 201 + 6 * 60 * 60);
-    assert_true(lineage_needs_copy_marker(lineage_find(&lineage, id('d'))));
-}
-
-static void an_ancestor_is_no_second_writer(void **state)
-{
-    (void)state;
-    writes('z', 50);
-    replaces('q', 'p', 200);
-    writes('p', 210);
-    lineage_judge(&lineage);
-    assert_null(lineage_other_writer(&lineage, id('q')));
-}
-
-static void a_cycle_ends(void **state)
-{
-    (void)state;
-    replaces('a', 'b', 100);
-    replaces('b', 'a', 200);
-    assert_copies("");
-    assert_false(lineage_supersedes(&lineage, id('a'), id('z')));
-}
-
-static void revisions_are_not_compared_with_an_ancestors(void **state)
-{
-    const struct snapshot_name names[] = {{20261231100000, 900, {'p'}, SNAPSHOT_PLAIN},
-                                          {20261231110000, 500, {'q'}, SNAPSHOT_PLAIN}};
-    size_t at = 0, other = 0;
+    static const char *const rows[][2] = {
+        {RECOVERED, ""},
+        {RECOVERED "p5@201 s=r t<s@400", "rst"},
+        {RECOVERED "q=p q7@300", "r"},
+        {RECOVERED "r=e p5@250", "r"},
+        {RECOVERED "p5@250 q=p q<r@300 q12@301 r10@400", "r"}, /* production has taken the copy's data */
+    };
 
     (void)state;
-    assert_int_equal(snapshot_series_newest(names, 2, &lineage, &at, &other), SNAPSHOT_NEWEST_LACKS_WRITES);
-    replaces('p', 'q', 100); /* the successor's clock is behind */
-    lineage_judge(&lineage);
-    assert_int_equal(snapshot_series_newest(names, 2, &lineage, &at, &other), SNAPSHOT_NEWEST_LACKS_WRITES);
-    (void)set_up(state);
-    replaces('q', 'p', 100);
-    lineage_judge(&lineage);
-    assert_int_equal(snapshot_series_newest(names, 2, &lineage, &at, &other), SNAPSHOT_NEWEST_FOUND);
-    assert_int_equal(at, 1);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char copies[27] = "";
+        list(rows[i][0]);
+        for (char letter = 'a'; letter <= 'z'; letter++)
+            if (lineage_is_copy(&lineage, id(letter)))
+                copies[strlen(copies)] = letter;
+        assert_string_equal(copies, rows[i][1]);
+    }
 }
 
 static void only_a_restore_gives_the_record_an_origin(void **state)
@@ -193,11 +140,17 @@ static void only_a_restore_gives_the_record_an_origin(void **state)
                                        .forgotten = {{'a'}, {'b'}},
                                        .replaced_count = 2,
                                        .replaced = {{'a'}, {'b'}}};
+    struct lineage_marker restores[FORGOTTEN_MAX];
 
     (void)state;
+    assert_int_equal(lineage_recorded_restores(&record, id('c'), restores), 2);
+    assert_true(restores[1].cluster.value == 'b' && restores[1].origin.replaced.value == 'a');
+    assert_int_equal(lineage_recorded_restores(&record, id('b'), restores), 1);
+    assert_int_equal(lineage_recorded_restores(&record, id('z'), restores), 0);
     assert_int_equal(lineage_recorded_origin(&record, id('c')).replaced.value, 'b');
     assert_int_equal(lineage_recorded_origin(&record, id('b')).replaced.value, 0);
     record.replaced_count = 1; /* 'b' was given up by the permit forget= */
+    assert_int_equal(lineage_recorded_restores(&record, id('c'), restores), 0);
     assert_int_equal(lineage_recorded_origin(&record, id('c')).replaced.value, 0);
 }
 
@@ -234,18 +187,9 @@ static void marker_names_are_a_stored_format(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_cluster_is_a_copy_once_its_parent_writes_again, set_up),
-        cmocka_unit_test_setup(the_children_of_the_running_cluster_are_copies, set_up),
-        cmocka_unit_test_setup(a_cluster_that_replaced_its_parent_is_no_copy, set_up),
-        cmocka_unit_test_setup(a_parent_goes_on_in_the_clusters_that_replace_it, set_up),
-        cmocka_unit_test_setup(what_descends_from_a_copy_is_a_copy, set_up),
-        cmocka_unit_test_setup(of_two_children_of_a_lost_cluster_neither_is_a_copy, set_up),
-        cmocka_unit_test_setup(a_restore_in_place_from_another_clusters_backup_may_be_a_rehearsal, set_up),
-        cmocka_unit_test_setup(a_second_recovery_supersedes_one_that_was_given_up, set_up),
-        cmocka_unit_test_setup(a_marker_outlasts_the_parents_files, set_up),
-        cmocka_unit_test_setup(an_ancestor_is_no_second_writer, set_up),
-        cmocka_unit_test_setup(a_cycle_ends, set_up),
-        cmocka_unit_test_setup(revisions_are_not_compared_with_an_ancestors, set_up),
+        cmocka_unit_test(a_history_is_chosen_or_left_to_the_user),
+        cmocka_unit_test(a_history_has_its_source_only_up_to_the_restore),
+        cmocka_unit_test(a_copy_is_a_cluster_whose_source_went_on),
         cmocka_unit_test(only_a_restore_gives_the_record_an_origin),
         cmocka_unit_test(marker_names_are_a_stored_format),
     };

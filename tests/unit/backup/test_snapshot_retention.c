@@ -44,7 +44,7 @@ static void check_at(const struct row *row, uint64_t verified_time)
 {
     struct snapshot_retention retention = {.keep = row->keep,
                                            .keep_for_s = keep_for_s,
-                                           .verified = {FIRST_TIME + 90000, 1000, {'c'}, SNAPSHOT_PLAIN},
+                                           .verified = {FIRST_TIME + 90000, 1000, {'c'}, .encoding = SNAPSHOT_PLAIN},
                                            .record = &record,
                                            .is_space_short = is_space_short,
                                            .every_s = every_s};
@@ -58,7 +58,7 @@ static void check_at(const struct row *row, uint64_t verified_time)
         names[i] = (struct snapshot_name){is_verified && verified_time > 0 ? verified_time : FIRST_TIME + 10000 * i,
                                           row->revisions[i] > 0 ? row->revisions[i] : 10 * (i + 1),
                                           {is_verified ? 'c' : (uint64_t)row->series[i]},
-                                          SNAPSHOT_PLAIN};
+                                          .encoding = SNAPSHOT_PLAIN};
         if (is_verified)
             retention.verified = names[i];
     }
@@ -203,11 +203,11 @@ static void only_our_own_record_counts(void **state)
 
 static void cluster_ids_are_compared_in_full(void **state)
 {
-    const struct snapshot_name names[] = {{FIRST_TIME, 10, {0xf000000000000062}, SNAPSHOT_PLAIN},
-                                          {FIRST_TIME + 1, 20, {'c'}, SNAPSHOT_PLAIN}};
-    const struct snapshot_name without_verified[] = {{FIRST_TIME, 10, {'c'}, SNAPSHOT_PLAIN},
-                                                     {FIRST_TIME + 1, 20, {'z'}, SNAPSHOT_PLAIN},
-                                                     {FIRST_TIME + 2, 30, {'c'}, SNAPSHOT_PLAIN}};
+    const struct snapshot_name names[] = {{FIRST_TIME, 10, {0xf000000000000062}, .encoding = SNAPSHOT_PLAIN},
+                                          {FIRST_TIME + 1, 20, {'c'}, .encoding = SNAPSHOT_PLAIN}};
+    const struct snapshot_name without_verified[] = {{FIRST_TIME, 10, {'c'}, .encoding = SNAPSHOT_PLAIN},
+                                                     {FIRST_TIME + 1, 20, {'z'}, .encoding = SNAPSHOT_PLAIN},
+                                                     {FIRST_TIME + 2, 30, {'c'}, .encoding = SNAPSHOT_PLAIN}};
     const struct snapshot_retention retention = {
         .keep = 1, .verified = names[1], .record = &record, .is_space_short = true};
     bool deletes[3];
@@ -224,19 +224,17 @@ static void cluster_ids_are_compared_in_full(void **state)
 
 static void of_equal_revisions_the_later_snapshot_is_offered(void **state)
 {
-    const struct snapshot_name names[] = {{1, 30, {'c'}, SNAPSHOT_PLAIN},
-                                          {2, 30, {'c'}, SNAPSHOT_PLAIN},
-                                          {2, 31, {'c'}, SNAPSHOT_PLAIN},
-                                          {3, 31, {'c'}, SNAPSHOT_PLAIN},
-                                          {4, 20, {'c'}, SNAPSHOT_PLAIN}};
-    size_t newest, other;
+    const struct snapshot_name names[] = {{1, 30, {'c'}, .encoding = SNAPSHOT_PLAIN},
+                                          {2, 30, {'c'}, .encoding = SNAPSHOT_PLAIN},
+                                          {2, 31, {'c'}, .encoding = SNAPSHOT_PLAIN},
+                                          {3, 31, {'c'}, .encoding = SNAPSHOT_PLAIN},
+                                          {4, 20, {'c'}, .encoding = SNAPSHOT_PLAIN}};
 
     (void)state;
     for (size_t i = 1; i < 5; i++)
         assert_true(snapshot_name_compare(&names[i - 1], &names[i]) < 0 &&
                     snapshot_name_compare(&names[i], &names[i - 1]) > 0);
-    assert_int_equal(snapshot_series_newest(names, 5, NULL, &newest, &other), SNAPSHOT_NEWEST_LACKS_WRITES);
-    assert_true(newest == 4 && other == 3);
+    assert_ptr_equal(snapshot_series_newest(names, 5, names[0].cluster, INT64_MAX), &names[3]);
 }
 
 static void an_empty_cluster_does_not_follow_another_clusters_backups(void **state)
@@ -272,8 +270,8 @@ static void an_empty_cluster_does_not_follow_another_clusters_backups(void **sta
         for (size_t n = 0; n < count; n++) {
             int letter = (unsigned char)rows[i].series[n];
             if (letter != '-')
-                names[n] =
-                    (struct snapshot_name){n, isupper(letter) ? 1 : 2, {(uint64_t)tolower(letter)}, SNAPSHOT_PLAIN};
+                names[n] = (struct snapshot_name){
+                    n, isupper(letter) ? 1 : 2, {(uint64_t)tolower(letter)}, .encoding = SNAPSHOT_PLAIN};
         }
         if (snapshot_series_judge(&facts, names, count, &at) != rows[i].verdict || at != rows[i].at)
             fail_msg("%s", rows[i].what);

@@ -36,7 +36,7 @@ static struct store *open_store(const char *format, void **state)
 /* Writes a snapshot with the checksum that etcd appends. Commits it only if `is_kept`. */
 static bool write_one(struct store *store, uint64_t time, uint64_t cluster, const char *keys, bool is_kept)
 {
-    const struct snapshot_name name = {time, 7, {cluster}, SNAPSHOT_PLAIN};
+    const struct snapshot_name name = {time, 7, {cluster}, .encoding = SNAPSHOT_PLAIN};
     unsigned char sum[SHA256_DIGEST_LENGTH];
     uint8_t pages[BOLT_BYTES] = {0};
     bool is_done;
@@ -136,12 +136,14 @@ static void only_this_clusters_snapshots_are_pruned(void **state)
     scratch_write(scratch_path("%s/before.db", (char *)*state), "x", 1);
     for (uint64_t i = 1; i <= 5; i++)
         assert_true(write_one(store, 20261231000000 + i, i == 2 ? 2 : 1, "keys", true));
-    assert_true(store_prune(store, &(struct snapshot_retention){.verified = {20261231000005, 7, {1}, SNAPSHOT_PLAIN}},
-                            &limits, &err));
+    assert_true(store_prune(
+        store, &(struct snapshot_retention){.verified = {20261231000005, 7, {1}, .encoding = SNAPSHOT_PLAIN}}, &limits,
+        &err));
     assert_int_equal(scratch_count(*state, ""), 6);
     assert_true(store_prune(
-        store, &(struct snapshot_retention){.keep = 2, .verified = {20261231000005, 7, {1}, SNAPSHOT_PLAIN}}, &limits,
-        &err));
+        store,
+        &(struct snapshot_retention){.keep = 2, .verified = {20261231000005, 7, {1}, .encoding = SNAPSHOT_PLAIN}},
+        &limits, &err));
     assert_int_equal(scratch_count(*state, ""), 4);
     assert_true(scratch_exists(scratch_path("%s/before.db", (char *)*state)));
     assert_true(scratch_exists(scratch_path("%s/etcd-20261231T000002Z-7-0000000000000002.db", (char *)*state)));
@@ -189,24 +191,24 @@ static void segments_are_pruned_with_their_snapshots(void **state)
         .replaced = {{2}},
         .restore = {.replaces = {2}, .revision = 25, .location = "file:/etcd-0000000000000002.db.gz.age"}};
     struct snapshot_retention retention = {
-        .keep = 2, .verified = {20261203000000, 30, {1}, SNAPSHOT_PLAIN}, .record = &record};
+        .keep = 2, .verified = {20261203000000, 30, {1}, .encoding = SNAPSHOT_PLAIN}, .record = &record};
     struct store *store = open_store("", state);
 
     for (uint64_t cluster = 1; cluster <= 3; cluster++)
         add_segments(state, cluster);
     scratch_write(scratch_path("%s/notes.txt", folder_of(state, 1)), "x", 1);
-    add_snapshot(state, (struct snapshot_name){20261101000000, 35, {3}, SNAPSHOT_PLAIN});
-    add_snapshot(state, (struct snapshot_name){20261201000000, 5, {2}, SNAPSHOT_PLAIN});
-    add_snapshot(state, (struct snapshot_name){20261201000001, 25, {2}, SNAPSHOT_AGE});
-    add_snapshot(state, (struct snapshot_name){20261202000000, 15, {1}, SNAPSHOT_GZIP});
-    add_snapshot(state, (struct snapshot_name){20261203000000, 30, {1}, SNAPSHOT_AGE});
+    add_snapshot(state, (struct snapshot_name){20261101000000, 35, {3}, .encoding = SNAPSHOT_PLAIN});
+    add_snapshot(state, (struct snapshot_name){20261201000000, 5, {2}, .encoding = SNAPSHOT_PLAIN});
+    add_snapshot(state, (struct snapshot_name){20261201000001, 25, {2}, .encoding = SNAPSHOT_AGE});
+    add_snapshot(state, (struct snapshot_name){20261202000000, 15, {1}, .encoding = SNAPSHOT_GZIP});
+    add_snapshot(state, (struct snapshot_name){20261203000000, 30, {1}, .encoding = SNAPSHOT_AGE});
     /* The restore gave up the revisions 26 to 40, so their snapshot is held, in place of an older one of cluster 1. */
     assert_true(store_prune(store, &retention, &limits, &err));
     assert_int_equal(scratch_count(*state, "etcd-"), 3);
     assert_int_equal(scratch_count(folder_of(state, 1), ""), 3);
     assert_int_equal(scratch_count(folder_of(state, 2), ""), 2);
 
-    retention.verified = (struct snapshot_name){20261210000000, 40, {1}, SNAPSHOT_PLAIN};
+    retention.verified = (struct snapshot_name){20261210000000, 40, {1}, .encoding = SNAPSHOT_PLAIN};
     add_snapshot(state, retention.verified);
     assert_true(store_prune(store, &retention, &limits, &err));
     assert_int_equal(scratch_count(folder_of(state, 1), ""), 3);

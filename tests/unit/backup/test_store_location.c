@@ -103,7 +103,7 @@ static void names_survive_a_round_trip(void **state)
                                               "etcd-20261231T235959Z--1-cdf818194e3a8c32.db",
                                               "etcd-20261231T23595",
                                               ""};
-    const struct snapshot_name name = {20261231235959, 4711, {0xcdf818194e3a8c32}, SNAPSHOT_PLAIN};
+    const struct snapshot_name name = {20261231235959, 4711, {0xcdf818194e3a8c32}, .encoding = SNAPSHOT_PLAIN};
     struct snapshot_name again = {0};
     char text[SNAPSHOT_NAME_BYTES];
 
@@ -121,74 +121,41 @@ static void names_survive_a_round_trip(void **state)
     assert_true(snapshot_time_now() > 20200101000000);
 }
 
-/* Each letter is a snapshot of that cluster, one second after the previous one. `newest` and `other` are indexes into
- * the series; -1 = none. */
-static const struct {
-    const char *series;
-    enum snapshot_newest verdict;
-    int newest, other;
-} rows[] = {
-    {"", SNAPSHOT_NEWEST_UNKNOWN, -1, -1},    {"a", SNAPSHOT_NEWEST_FOUND, 0, -1},
-    {"aaaa", SNAPSHOT_NEWEST_FOUND, 3, -1},   {"aaab", SNAPSHOT_NEWEST_FOUND, 3, -1}, /* b was restored from a */
-    {"aabbcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, {"aba", SNAPSHOT_NEWEST_OF_TWO, 2, 1},
-    {"abab", SNAPSHOT_NEWEST_OF_TWO, 3, 2},   {"abbbbbbaaa", SNAPSHOT_NEWEST_OF_TWO, 9, 6},
-    {"ababcc", SNAPSHOT_NEWEST_FOUND, 5, -1}, /* only c continues */
-};
-
-static void interleaved_clusters_make_the_newest_ambiguous(void **state)
+static void the_revision_decides_which_snapshot_is_the_newest(void **state)
 {
-    (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct snapshot_name names[16];
-        size_t count = strlen(rows[i].series), newest = (size_t)-1, other = (size_t)-1;
-        enum snapshot_newest verdict;
+    const struct snapshot_name names[] = {{20261231000000, 30, .cluster = {1}},
+                                          {20261231000001, 30, .cluster = {1}},
+                                          {20261231000002, 20, .cluster = {1}},
+                                          {20261231000003, 90, .cluster = {2}}};
 
-        for (size_t at = 0; at < count; at++)
-            names[at] = (struct snapshot_name){20261231000000 + at, 7, {(uint64_t)rows[i].series[at]}, SNAPSHOT_PLAIN};
-        verdict = snapshot_series_newest(names, count, NULL, &newest, &other);
-        if (verdict != rows[i].verdict || (int)newest != rows[i].newest || (int)other != rows[i].other)
-            fail_msg("%s: %d %d %d", rows[i].series, (int)verdict, (int)newest, (int)other);
-    }
+    (void)state;
+    assert_ptr_equal(snapshot_series_newest(names, 4, names[0].cluster, INT64_MAX), &names[1]);
+    assert_ptr_equal(snapshot_series_newest(names, 4, names[0].cluster, backup_time_s(names[0].time)), &names[0]);
+    assert_null(snapshot_series_newest(names, 4, (struct cluster_id){3}, INT64_MAX));
 }
 
-/* Each snapshot is one second later than the previous one. */
-static void a_newest_snapshot_that_lacks_writes_is_reported(void **state)
+static void a_later_and_lower_snapshot_counts_unless_its_clock_was_ahead(void **state)
 {
-    static const struct {
-        const char *what, *series;
-        uint64_t revisions[5];
-        enum snapshot_newest verdict;
-        int newest, other;
-    } cases[] = {
-        {"restored, with its revisions raised", "aab", {10, 20, 1020}, SNAPSHOT_NEWEST_FOUND, 2, -1},
-        {"an empty cluster began after the loss", "aabb", {10, 20, 1, 2}, SNAPSHOT_NEWEST_LACKS_WRITES, 3, 1},
-        {"it has grown since", "aabb", {10, 20, 1, 21}, SNAPSHOT_NEWEST_FOUND, 3, -1},
-        {"the last name is of a clock that was ahead", "aaaa", {10, 30, 40, 20}, SNAPSHOT_NEWEST_LACKS_WRITES, 3, 2},
-        {"the first name is of a clock that was behind", "aaa", {30, 10, 20}, SNAPSHOT_NEWEST_LACKS_WRITES, 2, 0},
-        {"nothing was written", "aaa", {10, 10, 10}, SNAPSHOT_NEWEST_FOUND, 2, -1},
-    };
+    const struct snapshot_name earlier = {20261231000000, 30, .cluster = {1}};
+    struct snapshot_name later = {20261231020000, 20, .cluster = {1}};
 
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct snapshot_name names[5];
-        size_t count = strlen(cases[i].series), newest = (size_t)-1, other = (size_t)-1;
-        enum snapshot_newest verdict;
-
-        for (size_t at = 0; at < count; at++)
-            names[at] = (struct snapshot_name){
-                20261231000000 + at, cases[i].revisions[at], {(uint64_t)cases[i].series[at]}, SNAPSHOT_PLAIN};
-        verdict = snapshot_series_newest(names, count, NULL, &newest, &other);
-        if (verdict != cases[i].verdict || (int)newest != cases[i].newest || (int)other != cases[i].other)
-            fail_msg("%s: %d %d %d", cases[i].what, (int)verdict, (int)newest, (int)other);
-    }
+    assert_true(snapshot_went_back(&earlier, &later));
+    later.stored_s = backup_time_s(20270301000000); /* the bucket was copied */
+    assert_true(snapshot_went_back(&earlier, &later));
+    later.is_future = true;
+    assert_false(snapshot_went_back(&earlier, &later));
+    later.is_future = false;
+    later.stored_s = backup_time_s(earlier.time);
+    assert_false(snapshot_went_back(&earlier, &later));
 }
 
 static void names_are_sorted_by_time(void **state)
 {
-    struct snapshot_name names[] = {{3, 1, {1}, SNAPSHOT_PLAIN},
-                                    {1, 9, {1}, SNAPSHOT_PLAIN},
-                                    {2, 6, {1}, SNAPSHOT_PLAIN},
-                                    {2, 5, {1}, SNAPSHOT_PLAIN}};
+    struct snapshot_name names[] = {{3, 1, {1}, .encoding = SNAPSHOT_PLAIN},
+                                    {1, 9, {1}, .encoding = SNAPSHOT_PLAIN},
+                                    {2, 6, {1}, .encoding = SNAPSHOT_PLAIN},
+                                    {2, 5, {1}, .encoding = SNAPSHOT_PLAIN}};
 
     (void)state;
     qsort(names, 4, sizeof names[0], snapshot_name_compare);
@@ -202,9 +169,9 @@ int main(void)
         cmocka_unit_test(a_plain_path_is_not_a_location),
         cmocka_unit_test(an_overlong_location_is_rejected),
         cmocka_unit_test(names_survive_a_round_trip),
-        cmocka_unit_test(interleaved_clusters_make_the_newest_ambiguous),
+        cmocka_unit_test(the_revision_decides_which_snapshot_is_the_newest),
         cmocka_unit_test(names_are_sorted_by_time),
-        cmocka_unit_test(a_newest_snapshot_that_lacks_writes_is_reported),
+        cmocka_unit_test(a_later_and_lower_snapshot_counts_unless_its_clock_was_ahead),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

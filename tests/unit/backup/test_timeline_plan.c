@@ -166,10 +166,6 @@ static void the_cluster_is_chosen_or_left_to_the_user(void **state)
         char preferred;
         const char *choice; /* the cluster, and its rival */
     } rows[] = {
-        {"newest: after a restore", BUMPED, 0, 0, 0, "b"},
-        {"newest: the old cluster has higher segments", "a1@1 a2-50@4 b1@6", 0, 0, 0, "ba"},
-        {"newest: the old cluster still ships", BUMPED " a51-55@7", 0, 0, 0, "ba"},
-        {"newest: the new cluster has no snapshot", "a10@1 b1051-1060@8", 0, 0, 0, "ab"},
         {"writes that a restore gave up", BUMPED, 45, 0, 'b', "a"},
         {"before the first snapshot", BUMPED, 5, 0, 0, "a"},
         {"the new timeline", BUMPED, 1055, 0, 0, "b"},
@@ -193,8 +189,7 @@ static void the_cluster_is_chosen_or_left_to_the_user(void **state)
         struct timeline_choice choice;
         list(rows[i].location);
         choice = rows[i].revision > 0 ? timeline_choose_by_revision(&timeline, rows[i].revision, preferred)
-                 : rows[i].time > 0   ? timeline_choose_by_time(&timeline, rows[i].time, preferred)
-                                      : timeline_choose_newest(&timeline);
+                                      : timeline_choose_by_time(&timeline, rows[i].time, preferred);
         expect(rows[i].what, (char[]){(char)choice.cluster.value, (char)choice.rival.value, '\0'}, rows[i].choice);
     }
 }

@@ -17,12 +17,11 @@ struct timeline_request {
     struct store *store;
     const struct store_limits *limits;
     struct history_target target;
-    /* Chooses between clusters that both have the target, even if it is a copy; 0 = unknown. */
-    struct cluster_id cluster;
-    bool reads_only_cluster;  /* no other cluster than that is chosen */
-    bool prefers_cluster;     /* without a target too, that is chosen if the location has a snapshot of it */
-    uint64_t confirmed;       /* the revision that a user was shown: later changes are left out; 0 = none */
-    bool has_no_target_flags; /* the caller is --restore-from, so messages must not advise --to-revision for it */
+    /* Which history is read depends on store_set_own_cluster(). Two of its clusters may have the same revision. */
+    bool prefers_own_cluster;    /* the caller's is chosen then, instead of a refusal */
+    bool reads_only_own_cluster; /* no other is chosen at all */
+    uint64_t confirmed;          /* the revision that a user was shown: later changes are left out; 0 = none */
+    bool has_no_target_flags;    /* the caller is --restore-from, so messages must not advise --to-revision for it */
 };
 
 struct timeline_result {
@@ -38,7 +37,8 @@ struct timeline_result {
     bool has_segments;     /* the backup has segments of that cluster, read or not */
     bool is_folded;        /* false: the file is the base, unchanged, with its history */
     char ends_before_target[MESSAGE_BYTES / 4]; /* the warning that the backup ends before the time; "" = it does not */
-    char later_copy[MESSAGE_BYTES / 4];         /* the warning that a copy has later backups; "" = none has */
+    char other_history[MESSAGE_BYTES / 4];      /* the warning that the location has one; "" = it does not */
+    bool is_own_history;                        /* of the cluster of store_set_own_cluster() */
     int64_t last_write_s;                       /* the time of that cluster's latest listed file */
     struct store_result stored;                 /* of the base */
     char skipped[MESSAGE_BYTES / 4]; /* why a segment was unusable, and other files were read instead; "" = none was */
@@ -53,6 +53,17 @@ USHER_MUST_CHECK bool timeline_fetch(const struct timeline_request *request, con
 /* Like timeline_fetch(), for the verified snapshot at `path`, which it replaces. `label` names it in messages. */
 USHER_MUST_CHECK bool timeline_rewind(const char *path, const char *label, uint64_t revision,
                                       const struct store_limits *limits, struct timeline_result *out,
+                                      struct usher_error *err);
+
+/* What a listing shows about a restore of the newest change. */
+struct timeline_survey {
+    uint64_t oldest, newest;    /* the revisions that the cluster's files reach; 0 = it has no usable snapshot */
+    int64_t oldest_s, newest_s; /* their Unix times */
+    struct message refusal;     /* why that restore would fail; empty = the listing shows no cause */
+};
+
+/* Plans like timeline_fetch() without a target, but reads no file. Fails only if the location cannot be listed. */
+USHER_MUST_CHECK bool timeline_survey(const struct timeline_request *request, struct timeline_survey *out,
                                       struct usher_error *err);
 
 struct timeline_start {
@@ -77,8 +88,6 @@ enum timeline_scope {
 USHER_MUST_CHECK bool timeline_list(struct store *store, const struct store_limits *limits, enum timeline_scope scope,
                                     struct timeline *out, struct usher_error *err);
 void timeline_free(struct timeline *timeline);
-/* Adds the segments as writes of their clusters, and judges the lineage again. */
-void timeline_add_to_lineage(const struct timeline *timeline, struct lineage *lineage);
 
 /* Formats Unix time as "2026-12-31T23:59:59Z", with milliseconds unless they are 0. Returns `out`. */
 const char *timeline_time_text(int64_t time_ms, char out[UTC_TIME_BYTES]);

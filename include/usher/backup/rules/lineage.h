@@ -1,5 +1,5 @@
-/* How the clusters in a backup location are related, and which of them are copies (agent/backup/rules/README.md,
- * Lineage). A restore that took a copy's data would replace production with a rehearsal. All times are Unix time. */
+/* How the clusters in a backup location are related, and whose history a restore reads (agent/backup/rules/README.md,
+ * Lineage). A wrong choice would replace production's keys with those of another cluster. All times are Unix time. */
 #pragma once
 
 #include "usher/cluster/location_report.h"
@@ -7,56 +7,88 @@
 #include "usher/compiler.h"
 
 enum { LINEAGE_MAX = 4096 }; /* a rehearsal every night for ten years */
-/* A recovered cluster becomes a copy by one late file of its lost parent. Once a copy has outlived the original by this
- * long, only the user knows which is production. */
-enum { COPY_TAKES_OVER_S = 7 * 24 * 60 * 60 };
+enum { EMPTY_REVISION = 1 }; /* of a cluster in which no key was ever written */
 
 /* What the name of one file in lineage/ says. */
 struct lineage_marker {
     struct cluster_id cluster;
     int64_t at_s; /* of the snapshot that it accompanies */
     struct cluster_origin origin;
-    bool is_copy; /* an agent has seen that, so it stays known after the parent's files have expired */
+    bool is_copy; /* an agent has seen the parent run after the restore. Only agents up to 402abd4c write this */
+};
+
+/* A snapshot or a segment. */
+struct lineage_file {
+    struct cluster_id cluster;
+    uint64_t revision; /* its last */
+    int64_t at_s;
+    bool is_segment;
 };
 
 struct lineage_cluster {
     struct cluster_id id;
-    struct cluster_origin origin;        /* unknown = it has no marker */
-    int64_t first_write_s, last_write_s; /* of its files; 0 = it has none */
-    int64_t marked_as_copy_s;            /* the time of its latest such marker; 0 = none */
-    const struct lineage_cluster
-        *parent; /* its source or the cluster that it replaced; lineage_judge() sets the rest too */
-    bool has_replaced_parent;
-    int64_t alive_s; /* until when it, or a cluster that replaced it, is known to have run */
-    bool is_copy;
+    struct cluster_origin origin; /* unknown = it has no marker */
+    bool is_marked_as_copy, has_files;
+    uint64_t oldest, newest;               /* the revisions of its files */
+    int64_t first_write_s, last_write_s;   /* the times of its files */
+    int64_t last_snapshot_s;               /* 0 = it has none */
+    int64_t changed_after_s, changed_by_s; /* its last change was between these; the first is 0 if unknown */
+
+    /* Set by lineage_judge(): */
+    struct lineage_cluster *replaced, *source; /* NULL = none */
+    struct lineage_cluster *parent;            /* one of those two */
+    int64_t left_source_s;
+    int64_t alive_s;   /* until when it, or a cluster that replaced it, is known to have run */
+    bool is_ancestor;  /* of a cluster that has files */
+    bool is_continued; /* the history of another cluster includes all of its own */
+    bool is_copy;      /* it, or an ancestor, was restored from a cluster that went on running */
+
+    /* Set by lineage_select(): its files up to this time belong to the history. 0 = none, INT64_MAX = all. */
+    int64_t selected_until_s;
 };
 
 /* Starts zeroed. It is large, and points into itself: allocate it, and do not copy it. */
 struct lineage {
-    struct cluster_id running; /* the caller's own cluster, which is known to run now; 0 = none */
     size_t count;
     struct lineage_cluster of[LINEAGE_MAX];
 };
 
-/* Returns false if there are too many clusters. */
+/* Both return false if there are too many clusters. The order of the calls does not matter. */
 USHER_MUST_CHECK bool lineage_add_marker(struct lineage *lineage, const struct lineage_marker *marker);
-/* Notes a snapshot or a segment. Add the markers first: a cluster without one is dropped if there are too many. */
-void lineage_add_write(struct lineage *lineage, struct cluster_id cluster, int64_t at_s);
-/* Decides which clusters are copies. It can be repeated after more writes were added. */
+USHER_MUST_CHECK bool lineage_add_file(struct lineage *lineage, const struct lineage_file *file);
+/* Links the clusters. Call it once, after the last addition, and before the functions below. */
 void lineage_judge(struct lineage *lineage);
 
-/* These read the last judgement. `lineage` may be NULL, which knows no cluster. */
+/* In these three, `lineage` may be NULL, which knows no cluster. */
 const struct lineage_cluster *lineage_find(const struct lineage *lineage, struct cluster_id cluster); /* NULL = none */
 bool lineage_is_copy(const struct lineage *lineage, struct cluster_id cluster);
-/* True if the restore that created `cluster` has taken the place of `other`, whatever their revisions. */
-bool lineage_supersedes(const struct lineage *lineage, struct cluster_id cluster, struct cluster_id other);
-/* True if a later write of some parent would show a further cluster to be a copy. */
-bool lineage_is_open(const struct lineage *lineage);
-/* Of the clusters that have written since `cluster` began to, the last one to write. Those that it supersedes do not
- * count. */
-const struct lineage_cluster *lineage_other_writer(const struct lineage *lineage, struct cluster_id cluster);
-/* True if the cluster is a copy, and no marker that says so would outlast its files under a lifecycle rule. */
-bool lineage_needs_copy_marker(const struct lineage_cluster *cluster);
+/* Of the other clusters at which a history ends, the last one to write; NULL = none. */
+const struct lineage_cluster *lineage_other_head(const struct lineage *lineage, struct cluster_id cluster);
 
+/* True if a history ends at this cluster. A location with two such clusters has a fork, or unrelated backups. */
+static inline bool lineage_is_head(const struct lineage_cluster *cluster)
+{
+    return cluster->has_files && !cluster->is_continued;
+}
+
+struct lineage_reader {
+    struct cluster_id named; /* --from-cluster; 0 = none */
+    struct cluster_id own;   /* 0 = the reader has no cluster, as with --restore-from */
+};
+
+struct lineage_choice {
+    const struct lineage_cluster *head;   /* whose history is read; NULL = the user must name another cluster */
+    const struct lineage_cluster *latest; /* `head`, or its nearest ancestor that has files */
+};
+
+struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader);
+/* Sets `selected_until_s` of every cluster, for the history of `head`. */
+void lineage_select(struct lineage *lineage, struct cluster_id head);
+
+/* --- what the set record knows --- */
 /* The origin of `cluster` if the record shows that a restore created it; else unknown. */
 struct cluster_origin lineage_recorded_origin(const struct set_record *record, struct cluster_id cluster);
+/* Stores a marker without a time for each restore in place that led to `cluster`, the latest first. Returns their
+ * number. */
+size_t lineage_recorded_restores(const struct set_record *record, struct cluster_id cluster,
+                                 struct lineage_marker out[FORGOTTEN_MAX]);

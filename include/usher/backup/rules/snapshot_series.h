@@ -1,4 +1,4 @@
-/* The snapshots in a backup location, judged from their names alone: which is the newest, and which may be deleted
+/* The snapshots in a backup location, judged from a listing alone: which is the newest, and which may be deleted
  * by retention (agent/backup/rules/README.md, Snapshots). A wrong choice would restore the keys of another
  * cluster. */
 #pragma once
@@ -13,29 +13,31 @@ struct snapshot_name {
     uint64_t revision;
     struct cluster_id cluster;
     enum snapshot_encoding encoding;
-};
-
-enum snapshot_newest {
-    SNAPSHOT_NEWEST_UNKNOWN = 0, /* there is none */
-    SNAPSHOT_NEWEST_FOUND,
-    /* The snapshots of two clusters are interleaved, so only an operator knows which is wanted. One cluster followed by
-     * another, as after a restore, is accepted. */
-    SNAPSHOT_NEWEST_OF_TWO,
-    /* The latest snapshot has a lower revision than an earlier one that is not of an ancestor: a clock was wrong, or an
-     * empty cluster was bootstrapped after the old one was lost. */
-    SNAPSHOT_NEWEST_LACKS_WRITES,
+    /* What a listing has shown besides the name: */
+    int64_t stored_s; /* the store's own date of the file, in Unix time; 0 = unknown. Copying the file makes it later */
+    bool is_future;   /* both dates are in the future, so neither tells when it was taken */
+    bool is_truncated; /* no snapshot can have its size */
 };
 
 /* Compares two struct snapshot_name by time, then by revision, for qsort(). */
 int snapshot_name_compare(const void *a, const void *b);
 
-/* Stores the index of the latest snapshot in *out_at. `names` must be sorted by snapshot_name_compare(). *out_other
- * receives the other cluster's newest snapshot for SNAPSHOT_NEWEST_OF_TWO, and the one with the highest revision for
- * SNAPSHOT_NEWEST_LACKS_WRITES. `lineage` may be NULL. */
-enum snapshot_newest snapshot_series_newest(const struct snapshot_name *names, size_t count,
-                                            const struct lineage *lineage, size_t *out_at, size_t *out_other);
+/* The cluster ID in the name of the snapshot at `location`; 0 if it has no generated name. */
+struct cluster_id snapshot_cluster_in_name(const char *location);
 
-enum { EMPTY_REVISION = 1 }; /* of a cluster in which no key was ever written */
+/* Converts the digits of a name to Unix time. */
+int64_t backup_time_s(uint64_t digits);
+/* The Unix time by which a file existed: that in its name, unless the store dates it earlier. */
+int64_t backup_date_s(uint64_t digits, int64_t stored_s);
+
+/* True if `later` is of the same cluster, was taken after `earlier`, and has a lower revision. Then the cluster has
+ * started from older volumes or from none, or a clock was behind. */
+bool snapshot_went_back(const struct snapshot_name *earlier, const struct snapshot_name *later);
+
+/* The cluster's snapshot with the highest revision among those that existed at `until_s`; the latest if there is a tie.
+ * NULL = none. `names` must be sorted by snapshot_name_compare(). */
+const struct snapshot_name *snapshot_series_newest(const struct snapshot_name *names, size_t count,
+                                                   struct cluster_id cluster, int64_t until_s);
 
 /* The cluster that is about to add a snapshot to a location. */
 struct location_facts {

@@ -14,11 +14,12 @@ struct timeline_snapshot {
     uint64_t compacted;        /* read from the file: the oldest revision to which it can be rewound */
 };
 
-/* All times in this file are UTC digits, as in struct snapshot_name. */
+/* Times without a unit are UTC digits, as in struct snapshot_name. */
 struct timeline_segment {
     struct cluster_id cluster;
     uint64_t first, last;
-    uint64_t time; /* when its last change was received, rounded down */
+    uint64_t time;     /* when its last change was received, rounded down */
+    uint32_t stored_s; /* the store's own date of the file, in Unix time; 0 = unknown */
     bool is_encrypted, is_unreadable;
     bool lacks_time; /* it was read, and does not tell whether a change was before the target */
 };
@@ -27,7 +28,6 @@ struct timeline {
     struct timeline_snapshot *snapshots; /* sorted by snapshot_name_compare() */
     struct timeline_segment *segments;   /* sorted by timeline_segment_compare() */
     size_t snapshot_count, segment_count, segment_capacity;
-    const struct lineage *lineage; /* borrowed; NULL = no cluster's origin is known */
 };
 
 int timeline_segment_compare(const void *a, const void *b); /* for qsort() */
@@ -56,14 +56,16 @@ bool timeline_next_cluster(const struct timeline *timeline, struct timeline_exte
 /* The same, but only for the clusters that have segments, and in the order in which their first segments ended. */
 bool timeline_next_cluster_by_time(const struct timeline *timeline, struct timeline_extent *extent);
 
+/* The latest backup_date_s() of the cluster's files; 0 = it has none. */
+int64_t timeline_last_write_s(const struct timeline *timeline, struct cluster_id cluster);
+/* Returns false if there are too many clusters. */
+USHER_MUST_CHECK bool timeline_add_to_lineage(const struct timeline *timeline, struct lineage *lineage);
+
 struct timeline_choice {
     struct cluster_id cluster;
     struct cluster_id rival; /* if known, only the user can choose between the two */
 };
 
-/* The cluster of the latest snapshot, of which there must be one. A rival has later segments, or higher ones without
- * being its ancestor. */
-struct timeline_choice timeline_choose_newest(const struct timeline *timeline);
 /* The cluster that had this revision, or that ran at this time; the nearest if none did. `preferred` wins against a
  * rival, and may be 0. */
 struct timeline_choice timeline_choose_by_revision(const struct timeline *timeline, uint64_t revision,
@@ -98,6 +100,10 @@ struct timeline_span {
     bool is_gap;
 };
 
+/* The cluster's earliest snapshot of the lowest revision, unless it is truncated; NULL = none. */
+const struct timeline_snapshot *timeline_oldest_snapshot(const struct timeline *timeline, struct cluster_id cluster);
+/* The range from the revision in that snapshot's name to the next gap. */
+struct timeline_span timeline_range_from(const struct timeline *timeline, const struct timeline_snapshot *first);
 /* Advances *span, which starts zeroed, to the cluster's next range or gap. Returns false after the last. */
 bool timeline_next_span(const struct timeline *timeline, const struct timeline_extent *extent,
                         struct timeline_span *span);

@@ -6,7 +6,7 @@
 
 /* Verifies the snapshot that the command's argument names, or the newest one in that backup location and the segments
  * that follow it. */
-enum usher_exit snapshot_check(const struct admin_command *admin, struct usher_error *err);
+enum usher_exit snapshot_check(struct admin_command *admin, struct usher_error *err);
 
 /* Prints the snapshots in the backup location that the command's argument names. */
 enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_error *err);
@@ -32,6 +32,9 @@ USHER_MUST_CHECK bool snapshot_read_key(const struct admin_command *admin, struc
 /* Opens the backup location or local path that the command's argument names. The caller closes the store. */
 USHER_MUST_CHECK bool snapshot_open_location(const struct admin_command *admin, struct store **out_store,
                                              struct usher_error *err);
+/* Makes the store read the history of `cluster`. 0 = that of the set record, or else that on the local volume, or else
+ * none. It reads the set record, unless the location is one snapshot. */
+void snapshot_set_own_cluster(struct admin_command *admin, struct store *store, struct cluster_id cluster);
 /* Returns limits that end a transfer at `by`, or when the user interrupts the command. */
 struct store_limits snapshot_limits(const struct admin_command *admin, struct deadline by);
 

@@ -34,11 +34,12 @@ struct store_limits {
 void store_note_progress(const struct store_limits *limits);
 
 /* Opens the location `text`. This validates its syntax and checks that credentials are configured, but does not access
- * the location. Only `s3` and `encoding` of `settings` are used. Secrets come from `environment` (a NULL-terminated
- * KEY=VALUE array) or the file that it names: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN,
- * AWS_SHARED_CREDENTIALS_FILE, or a mounted Secret. They are read once, so open a store for each use. Without static
- * credentials, the first request obtains temporary ones for the pod's identity, and later requests renew them. A
- * metadata service is contacted only if settings->s3.identity selects it. Release the store with store_close(). */
+ * the location. Only `s3`, `encoding` and `history.cluster` of `settings` are used. Secrets come from `environment` (a
+ * NULL-terminated KEY=VALUE array) or the file that it names: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY,
+ * AWS_SESSION_TOKEN, AWS_SHARED_CREDENTIALS_FILE, or a mounted Secret. They are read once, so open a store for each
+ * use. Without static credentials, the first request obtains temporary ones for the pod's identity, and later requests
+ * renew them. A metadata service is contacted only if settings->s3.identity selects it. Release the store with
+ * store_close(). */
 USHER_MUST_CHECK bool store_open(const char *text, const struct settings *settings, char *const environment[],
                                  struct store **out_store, struct usher_error *err);
 /* Like store_open() with this process's environment, but also accepts the path of an existing file or directory. */
@@ -91,9 +92,10 @@ USHER_MUST_CHECK bool store_prune(struct store *store, const struct snapshot_ret
  * once per process. Call it before anything else reads standard input. Any other key file is read when it is needed. */
 USHER_MUST_CHECK bool store_read_key_input(const char *key_file, const struct store_limits *limits,
                                            struct usher_error *err);
-/* Names the caller's own cluster. It has a quorum, so the clusters that were restored from it count as copies. */
-void store_set_running_cluster(struct store *store, struct cluster_id cluster);
-/* Finds the snapshot that the location names, or else the newest one in it that is not a copy's, judged by file name.
+/* Names the caller's own cluster (0 = none), whose history is read unless --from-cluster names another. The record adds
+ * the restores that the location has no marker of. It is not kept. */
+void store_set_own_cluster(struct store *store, struct cluster_id cluster, const struct set_record *record);
+/* Finds the snapshot that the location names, or else the newest one of the history that lineage_choose() selects.
  * Also fails if there is no snapshot or the choice is ambiguous; err says which. */
 USHER_MUST_CHECK bool store_find_newest(struct store *store, const struct store_limits *limits,
                                         char out_text[STORE_TEXT_BYTES], struct usher_error *err);

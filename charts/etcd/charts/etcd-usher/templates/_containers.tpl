@@ -153,7 +153,7 @@ launcher. */}}
 {{- define "etcd-usher.initContainer" -}}
 - name: usher-init
   command: [etcd-usher]
-  args: [init]
+  args: [init{{ include "etcd-usher.restoreFlags" . }}]
   {{- include "etcd-usher.containerBasics" . | nindent 2 }}
   env: {{- include "etcd-usher.env" . | nindent 4 }}
   volumeMounts: {{- include "etcd-usher.volumeMounts" . | nindent 4 }}
@@ -178,6 +178,12 @@ refuses unknown flags. The variables remain for the commands that `kubectl exec`
 {{- $s := include "etcd-usher.settings" . | fromYaml -}}
 {{- if and $s.snapshotChanges (ne $s.snapshotChanges "off") }}, "--snapshot-changes=$(USHER_SNAPSHOT_CHANGES)"{{ end -}}
 {{- if $s.snapshotRecipients }}, "--snapshot-recipients=$(USHER_SNAPSHOT_RECIPIENTS)"{{ end -}}
+{{- include "etcd-usher.restoreFlags" . -}}
+{{- end }}
+
+{{- /* It has no variable, which a later `restore` in the pod would inherit. */}}
+{{- define "etcd-usher.restoreFlags" -}}
+{{- with (include "etcd-usher.settings" . | fromYaml).restoreFromCluster }}, {{ print "--from-cluster=" . | quote }}{{ end -}}
 {{- end }}
 
 {{- define "etcd-usher.sidecar" -}}

@@ -31,6 +31,8 @@ token: ""
 bootstrap: record
 # Bootstrap from this snapshot: s3://BUCKET/PREFIX or file:DIR for the newest there, or the full name of one.
 restoreFrom: ""
+# The ID of the cluster to restore, if that location has the backups of several.
+restoreFromCluster: ""
 # In that snapshot's data, give root and `user` the agent's current password.
 resetRootPassword: false
 # If that snapshot is encrypted: a Secret with the age private key in `key`. Delete it once the cluster runs.
@@ -180,6 +182,8 @@ as false. Any other value is returned unchanged. */}}
 {{- end }}
 {{- if contains "AGE-SECRET-KEY-" (upper $s.decryptionKeySecret) }}
 {{- $problems = append $problems "restore.decryptionKeySecret (usher.decryptionKeySecret) is a private key. Remove it from the values, and give the name of a Secret that contains it" }}
+{{- else if and $s.restoreFromCluster (not $s.restoreFrom) }}
+{{- $problems = append $problems "restore.fromCluster (usher.restoreFromCluster) needs restore.from" }}
 {{- else if and $s.decryptionKeySecret (not $s.restoreFrom) }}
 {{- $problems = append $problems "restore.decryptionKeySecret (usher.decryptionKeySecret) needs restore.from. For a cluster that exists, use `kubectl usher restore --decryption-key FILE`" }}
 {{- end }}
