@@ -40,7 +40,12 @@ static bool fetch(struct undelete *run, const char *from, struct store_limits li
                   struct usher_error *err)
 {
     const struct settings *settings = run->admin->settings;
-    struct timeline_request request = {.limits = &limits, .target = settings->history.to, .prefers_own_cluster = true};
+    uint64_t revision = cluster_view_revision(&run->admin->usher.view, run->cluster);
+    struct timeline_request request = {.limits = &limits,
+                                       .target = settings->history.to,
+                                       .prefers_own_cluster = true,
+                                       .own_revision = revision,
+                                       .has_quorum = revision > 0};
     bool is_fetched;
 
     if (!store_open_argument(from, settings, &request.store, err))

@@ -222,6 +222,19 @@ static uint64_t confirmed_revision(const struct settings *settings)
     return dot != NULL ? strtoull(dot + 1, NULL, 10) : 0;
 }
 
+static uint64_t highest_known_revision(const struct restore_run *run)
+{
+    struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
+    uint64_t highest = run->facts.live_revision;
+
+    for (size_t i = 0; i < run->facts.sources.count; i++) {
+        const struct restore_source *source = &run->facts.sources.list[i];
+        if (cluster_id_equals(source->cluster, ours) && source->revision > highest)
+            highest = source->revision;
+    }
+    return highest;
+}
+
 /* Another cluster has revisions of the same numbers, so the backup must be of this one. */
 static bool may_read_cluster(const struct restore_run *run, struct cluster_id backed_up)
 {
@@ -265,6 +278,8 @@ static bool fetch_from_location(struct restore_run *run, const struct store_limi
     const struct timeline_request request = {.store = run->store,
                                              .limits = limits,
                                              .target = settings->history.to,
+                                             .own_revision = highest_known_revision(run),
+                                             .has_quorum = run->facts.live_revision > 0,
                                              .confirmed = confirmed_revision(settings)};
     const struct store_result *result = store_result(run->store);
     struct usher_error why = {0};

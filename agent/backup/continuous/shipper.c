@@ -18,6 +18,7 @@
 enum {
     FIRST_SEGMENT_MS = 1000, /* after a handover, the backup is behind already */
     LEASE_CALL_MS = 10 * 1000,
+    CLOCK_STEP_MS = 1000, /* the writer absorbs a smaller one */
     SIGNAL_CHECK_MS = 200,
     KNOWN_LEASES = 16 * 1024,
     QUEUE_SHARE = 4, /* the queue takes at most this fraction of the space that is left for etcd */
@@ -193,7 +194,12 @@ static bool take_change(void *self, const struct change *change, struct usher_er
 
     if (change->revision <= shipper->received)
         return true;
-    timed.time_ms = shipper->time_ms = now_ms > shipper->time_ms ? now_ms : shipper->time_ms;
+    /* The times in one segment never decrease. A clock that was ahead would so date the changes after its correction.
+     */
+    if (now_ms + CLOCK_STEP_MS < shipper->time_ms && shipper->writer != NULL && !shipper->is_within_revision &&
+        shipper->uploads.count + 1 < UPLOAD_QUEUE_MAX && !close_segment(shipper))
+        return usher_error_message(err, &shipper->failure.message);
+    timed.time_ms = shipper->time_ms = now_ms;
     timed.is_late = !arrival_is_timely(&shipper->reads, change->revision, monotonic_ms());
     shipper->is_within_revision = true;
     return (shipper->writer != NULL || open_segment(shipper, err)) &&

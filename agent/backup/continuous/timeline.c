@@ -11,10 +11,11 @@
 /* Reads the times in a segment. */
 struct scan {
     int64_t target_ms;
-    uint64_t before; /* the last revision that was received before the target; 0 = none */
-    bool has_passed; /* a change at or after the target has come */
-    bool is_late;    /* the first of those may have been made before the target */
-    int64_t time_ms; /* of `before`; 0 = unknown */
+    uint64_t before;   /* the last revision that was received before the target; 0 = none */
+    bool has_passed;   /* a change at or after the target has come */
+    bool is_late;      /* the first of those may have been made before the target */
+    int64_t passed_ms; /* its time */
+    int64_t time_ms;   /* of `before`; 0 = unknown */
 };
 
 static bool scan_change(void *self, const struct change *change, struct usher_error *err)
@@ -22,7 +23,10 @@ static bool scan_change(void *self, const struct change *change, struct usher_er
     struct scan *scan = self;
 
     (void)err;
-    scan->is_late = scan->has_passed ? scan->is_late : change->is_late;
+    if (!scan->has_passed) {
+        scan->is_late = change->is_late;
+        scan->passed_ms = change->time_ms;
+    }
     scan->has_passed |= change->time_ms >= scan->target_ms;
     if (scan->has_passed && scan->before == change->revision) /* a revision is restored completely or not at all */
         scan->before--;
@@ -33,14 +37,30 @@ static bool scan_change(void *self, const struct change *change, struct usher_er
     return true;
 }
 
-static bool resolve_time(struct backup *backup, struct usher_error *err)
+/* No file is from after the time. Either the cluster was idle, or the backup lacks its changes. */
+static bool accept_end(struct backup *backup, struct usher_error *err)
+{
+    const struct timeline_request *request = &backup->request;
+    const struct store *store = request->store;
+    const struct timeline_goal *goal = &backup->goal;
+    bool is_own = cluster_id_equals(goal->cluster, store->reader.own);
+
+    if (is_own && request->own_revision > goal->revision && request->confirmed != goal->revision)
+        return backup_refuse_not_uploaded(backup, err);
+    if (is_own && request->has_quorum)
+        return true;
+    if (!backup->is_single && !backup->shows_times && cluster_id_differs(goal->cluster, store->choice.head->id) &&
+        !lineage_was_current(store->lineage, goal->cluster, request->target.time_ms / 1000))
+        return backup_refuse_between_clusters(backup, err);
+    backup_warn_of_end(backup);
+    return true;
+}
+
+static bool scan_for_time(struct backup *backup, struct usher_error *err)
 {
     struct timeline_goal *goal = &backup->goal;
-    struct timeline_moment moment;
+    struct timeline_moment moment = timeline_locate(&backup->timeline, goal->cluster, goal->time, 0);
 
-    if (!backup_list_time(backup, err))
-        return false;
-    moment = timeline_locate(&backup->timeline, goal->cluster, goal->time, 0);
     while (moment.next != NULL) {
         struct scan scan = {.target_ms = backup->request.target.time_ms};
         const struct change_sink sink = {&scan, scan_change, NULL};
@@ -48,8 +68,14 @@ static bool resolve_time(struct backup *backup, struct usher_error *err)
         if (!is_read && !moment.next->is_unreadable)
             return false;
         if (is_read && scan.has_passed && !scan.is_late) {
+            enum tri is_after = timeline_is_change_after(&backup->timeline, moment.next, scan.passed_ms / 1000,
+                                                         goal->time, unix_ms() / 1000);
             goal->revision = timeline_last_before(&moment, scan.before);
-            return goal->revision > 0 || backup_refuse_time(backup, moment.existed, err);
+            if (is_after == TRI_YES)
+                return goal->revision > 0 || backup_refuse_time(backup, moment.existed, err);
+            if (is_after == TRI_UNKNOWN)
+                return backup_refuse_clock(backup, goal->revision, err);
+            scan = (struct scan){.before = moment.next->last};
         }
         /* Another member may have received the same change in time. */
         moment.next->lacks_time = is_read && scan.has_passed;
@@ -58,10 +84,20 @@ static bool resolve_time(struct backup *backup, struct usher_error *err)
                                  is_read && scan.before > 0 ? scan.before : moment.before);
     }
     goal->revision = moment.existed;
-    if (!moment.is_confirmed)
-        backup_warn_of_end(backup);
-    return (backup->result.has_segments && moment.existed > 0 && !moment.has_later) ||
-           backup_refuse_time(backup, moment.existed, err);
+    if (!backup->result.has_segments || moment.existed == 0 || moment.has_later)
+        return backup_refuse_time(backup, moment.existed, err);
+    return moment.is_confirmed || accept_end(backup, err);
+}
+
+static bool resolve_time(struct backup *backup, struct usher_error *err)
+{
+    const struct timeline_goal *goal = &backup->goal;
+    uint64_t trusted;
+
+    if (!backup_list_time(backup, err) || !scan_for_time(backup, err))
+        return false;
+    trusted = timeline_last_trusted(&backup->timeline, goal->cluster, goal->time, goal->revision);
+    return trusted == goal->revision || backup_refuse_clock(backup, trusted, err);
 }
 
 static struct timeline_choice choose_cluster(const struct backup *backup, uint64_t first)

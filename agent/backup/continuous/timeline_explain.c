@@ -194,16 +194,62 @@ void backup_advise_earlier(struct backup *backup, const struct timeline_snapshot
                      backup->request.has_no_target_flags ? " --write=NAME.db`" : "");
 }
 
-bool backup_refuse_time(struct backup *backup, uint64_t before, struct usher_error *err)
+static void set_unknown_time(const struct backup *backup, const char *cause, struct usher_error *err)
 {
-    bool is_gap = before > 0 && backup->result.has_segments;
     char time[UTC_TIME_BYTES];
 
     usher_error_set(err, "the revision at %s is unknown: %s", timeline_time_text(backup->request.target.time_ms, time),
-                    backup->has_late_changes      ? "no agent measured the time of the changes around it"
-                    : is_gap                      ? "the backup has a gap there"
-                    : backup->result.has_segments ? "the backup begins later"
-                                                  : "only a continuous backup records times");
+                    cause);
+}
+
+bool backup_refuse_clock(struct backup *backup, uint64_t before, struct usher_error *err)
+{
+    set_unknown_time(backup, "a clock was wrong", err);
+    if (before > 0)
+        usher_error_seen(err, "the times of the changes after revision %" PRIu64 " contradict their order", before);
+    usher_error_next(err, "use --to-revision; `etcd-usher changes --from=SOURCE` lists the revisions");
+    return refuse(backup, REASON_TIMELINE_GAP, err);
+}
+
+bool backup_refuse_not_uploaded(struct backup *backup, struct usher_error *err)
+{
+    set_unknown_time(backup, "the latest changes are not uploaded", err);
+    usher_error_seen(err, "the backup ends with revision %" PRIu64 ", and the cluster has reached %" PRIu64,
+                     backup->goal.revision, backup->request.own_revision);
+    usher_error_next(err, "%s",
+                     backup->request.has_quorum
+                         ? "try again after the next upload. Or find the revision with `etcd-usher changes`, and use "
+                           "--to-revision: the running cluster provides it"
+                         : "run `etcd-usher rescue` to find the volume that has them, or use --to-revision");
+    return refuse(backup, REASON_TIMELINE_OUT_OF_RANGE, err);
+}
+
+bool backup_refuse_between_clusters(struct backup *backup, struct usher_error *err)
+{
+    char time[UTC_TIME_BYTES];
+
+    set_unknown_time(backup, "no backup is kept of that time", err);
+    usher_error_seen(err,
+                     "the backup of cluster %" PRIx64 " ends at %s. It may have been replaced since, and the backup of "
+                     "cluster %" PRIx64 " begins later",
+                     backup->goal.cluster.value,
+                     utc_time_text(timeline_last_write_s(&backup->timeline, backup->goal.cluster), UTC_RFC3339, time),
+                     backup->request.store->choice.head->id.value);
+    usher_error_next(err, "choose a later time. For the end of the earlier cluster, use --from-cluster=%" PRIx64,
+                     backup->goal.cluster.value);
+    return refuse(backup, REASON_TIMELINE_OUT_OF_RANGE, err);
+}
+
+bool backup_refuse_time(struct backup *backup, uint64_t before, struct usher_error *err)
+{
+    bool is_gap = before > 0 && backup->result.has_segments;
+
+    set_unknown_time(backup,
+                     backup->has_late_changes      ? "no agent measured the time of the changes around it"
+                     : is_gap                      ? "the backup has a gap there"
+                     : backup->result.has_segments ? "the backup begins later"
+                                                   : "only a continuous backup records times",
+                     err);
     add_ranges(backup, err);
     if (before > 0)
         usher_error_next(err, "for the last revision that is known to be earlier, use --to-revision=%" PRIu64, before);
@@ -238,20 +284,12 @@ void backup_warn_of_other_history(struct backup *backup)
                  other->id.value);
 }
 
-/* A new cluster's backup begins with its first snapshot, which is later than the restore that created it. */
 void backup_warn_of_end(struct backup *backup)
 {
-    const struct cluster_id latest =
-        backup->is_single ? backup->goal.cluster : backup->request.store->choice.latest->id;
-    char *warning = backup->result.ends_before_target, time[UTC_TIME_BYTES], id[ID_TEXT_BYTES];
+    char time[UTC_TIME_BYTES];
 
-    snprintf(warning, sizeof backup->result.ends_before_target,
+    snprintf(backup->result.ends_before_target, sizeof backup->result.ends_before_target,
              "the backup ends before %s. It is unknown whether the cluster was idle until then, or whether changes "
              "after revision %" PRIu64 " were not uploaded",
              timeline_time_text(backup->request.target.time_ms, time), backup->goal.revision);
-    if (!cluster_id_differs(latest, backup->goal.cluster))
-        return;
-    id_to_hex(latest.value, id);
-    text_append(warning, sizeof backup->result.ends_before_target, ". ",
-                "A restore may also have replaced it by then: the location has later backups of cluster %s", id);
 }

@@ -78,6 +78,7 @@ bool lineage_add_marker(struct lineage *lineage, const struct lineage_marker *ma
         !add_if_known(lineage, marker->origin.source))
         return false;
     (void)cluster_origin_merge(&entry->origin, &marker->origin);
+    entry->restored_at_s = later(entry->restored_at_s, later(marker->origin.restored_at_s, marker->replaced_at_s));
     entry->is_marked_as_copy |= marker->is_copy;
     return true;
 }
@@ -323,6 +324,15 @@ void lineage_select(struct lineage *lineage, struct cluster_id head)
     }
 }
 
+bool lineage_was_current(const struct lineage *lineage, struct cluster_id ancestor, int64_t at_s)
+{
+    for (const struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++)
+        if (one->selected_until_s > 0 && one->restored_at_s >= at_s &&
+            (cluster_id_equals(one->origin.source, ancestor) || cluster_id_equals(one->origin.replaced, ancestor)))
+            return true;
+    return false;
+}
+
 /* --- what the set record knows ------------------------------------------------------------------------------------ */
 size_t lineage_recorded_restores(const struct set_record *record, struct cluster_id cluster,
                                  struct lineage_marker out[FORGOTTEN_MAX])
@@ -337,6 +347,8 @@ size_t lineage_recorded_restores(const struct set_record *record, struct cluster
         out[count++] = (struct lineage_marker){.cluster = cluster, .origin.replaced = record->forgotten[at - 1]};
         cluster = record->forgotten[at - 1];
     }
+    if (count > 0 && cluster_id_equals(record->restore.replaces, out[0].origin.replaced))
+        out[0].replaced_at_s = record->restore.at_s;
     return count;
 }
 

@@ -353,68 +353,6 @@ bool timeline_next_overlap(const struct timeline *timeline, const struct timelin
     return false;
 }
 
-/* --- a time as the target ----------------------------------------------------------------------------------------- */
-/* A revision that was shipped twice counts with its earlier time. Once a change is known to be later than `time`, the
- * segments after it do not count, whatever the clock of their shipper said. */
-static uint64_t received_before(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
-                                uint64_t before)
-{
-    uint64_t late = 0;
-
-    for (size_t i = 0; i < timeline->segment_count; i++) {
-        const struct timeline_segment *segment = &timeline->segments[i];
-        if (!cluster_id_equals(segment->cluster, cluster))
-            continue;
-        if (late > before && segment->first > late)
-            break;
-        if (segment->time < time)
-            before = higher(before, segment->last);
-        else if (late <= before)
-            late = segment->last;
-    }
-    return before;
-}
-
-/* Of those that contain the next revision, the one that received it first. */
-static struct timeline_segment *segment_after(const struct timeline *timeline, struct cluster_id cluster,
-                                              uint64_t revision)
-{
-    struct timeline_segment *best = NULL;
-
-    for (size_t i = 0; i < timeline->segment_count; i++) {
-        struct timeline_segment *segment = &timeline->segments[i];
-        if (cluster_id_equals(segment->cluster, cluster) && segment->last > revision && !segment->is_unreadable &&
-            !segment->lacks_time && (best == NULL || (segment->first <= revision + 1 && segment->time < best->time)))
-            best = segment;
-    }
-    return best;
-}
-
-struct timeline_moment timeline_locate(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
-                                       uint64_t before)
-{
-    struct timeline_moment moment = {.before = received_before(timeline, cluster, time, before)};
-
-    moment.existed = moment.before;
-    for (size_t i = 0; i < timeline->snapshot_count; i++) {
-        const struct snapshot_name *name = &timeline->snapshots[i].name;
-        if (!cluster_id_equals(name->cluster, cluster))
-            continue;
-        moment.existed = name->time < time ? higher(moment.existed, name->revision) : moment.existed;
-        moment.is_confirmed |= name->time > time && name->revision >= moment.before;
-    }
-    moment.next = segment_after(timeline, cluster, moment.existed);
-    moment.has_later = timeline_extent_of(timeline, cluster).newest > moment.existed;
-    return moment;
-}
-
-uint64_t timeline_last_before(const struct timeline_moment *moment, uint64_t seen)
-{
-    uint64_t last = higher(higher(seen, moment->before), moment->next->first - 1);
-
-    return seen > 0 || last <= moment->existed ? higher(last, moment->existed) : 0;
-}
-
 /* --- the plan ----------------------------------------------------------------------------------------------------- */
 static bool is_compacted_past(const struct timeline_snapshot *snapshot, const struct timeline_goal *goal)
 {

@@ -38,7 +38,7 @@ void snapshot_set_own_cluster(struct admin_command *admin, struct store *store, 
     struct usher_error ignored = {0};
     struct wal_facts wal;
 
-    if (store_location(store)->is_single)
+    if (store_location(store)->is_single && admin->settings->history.to.time_ms == 0)
         return;
     observe_record(&admin->usher);
     if (!cluster_id_is_known(cluster))

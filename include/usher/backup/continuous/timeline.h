@@ -20,6 +20,8 @@ struct timeline_request {
     /* Which history is read depends on store_set_own_cluster(). Two of its clusters may have the same revision. */
     bool prefers_own_cluster;    /* the caller's is chosen then, instead of a refusal */
     bool reads_only_own_cluster; /* no other is chosen at all */
+    uint64_t own_revision;       /* that the caller's cluster is known to have reached; 0 = unknown */
+    bool has_quorum;             /* so it has no later one */
     uint64_t confirmed;          /* the revision that a user was shown: later changes are left out; 0 = none */
     bool has_no_target_flags;    /* the caller is --restore-from, so messages must not advise --to-revision for it */
 };

@@ -15,6 +15,7 @@ struct lineage_marker {
     int64_t at_s; /* of the snapshot that it accompanies */
     struct cluster_origin origin;
     bool is_copy; /* an agent has seen the parent run after the restore. Only agents up to 402abd4c write this */
+    int64_t replaced_at_s; /* of origin.replaced. Only the set record knows it; 0 = unknown */
 };
 
 /* A snapshot or a segment. */
@@ -28,6 +29,7 @@ struct lineage_file {
 struct lineage_cluster {
     struct cluster_id id;
     struct cluster_origin origin; /* unknown = it has no marker */
+    int64_t restored_at_s;        /* 0 = unknown */
     bool is_marked_as_copy, has_files;
     uint64_t oldest, newest;               /* the revisions of its files */
     int64_t first_write_s, last_write_s;   /* the times of its files */
@@ -84,6 +86,8 @@ struct lineage_choice {
 struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader);
 /* Sets `selected_until_s` of every cluster, for the history of `head`. */
 void lineage_select(struct lineage *lineage, struct cluster_id head);
+/* True if the selected history is known to have left `ancestor` no earlier than `at_s`. */
+bool lineage_was_current(const struct lineage *lineage, struct cluster_id ancestor, int64_t at_s);
 
 /* --- what the set record knows --- */
 /* The origin of `cluster` if the record shows that a restore created it; else unknown. */

@@ -142,6 +142,13 @@ struct timeline_moment timeline_locate(const struct timeline *timeline, struct c
 /* The target, once moment->next has shown a change at or after the time. `seen` is its last revision before the time,
  * or 0. Returns 0 if the time falls into a gap, or before the backup. */
 uint64_t timeline_last_before(const struct timeline_moment *moment, uint64_t seen);
+/* A change in `segment` is dated `change_s`, at or after `time`. TRI_YES if nothing shows that its clock was ahead.
+ * Otherwise TRI_NO if the store had the whole segment before `time`. */
+enum tri timeline_is_change_after(const struct timeline *timeline, const struct timeline_segment *segment,
+                                  int64_t change_s, uint64_t time, int64_t now_s);
+/* `revision` is dated before `time`. Returns it, unless its clock was set back: then the last one before that step. */
+uint64_t timeline_last_trusted(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
+                               uint64_t revision);
 
 /* --- the plan --- */
 struct timeline_goal {

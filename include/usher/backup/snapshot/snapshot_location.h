@@ -33,7 +33,7 @@ USHER_MUST_CHECK bool snapshot_read_key(const struct admin_command *admin, struc
 USHER_MUST_CHECK bool snapshot_open_location(const struct admin_command *admin, struct store **out_store,
                                              struct usher_error *err);
 /* Makes the store read the history of `cluster`. 0 = that of the set record, or else that on the local volume, or else
- * none. It reads the set record, unless the location is one snapshot. */
+ * none. It may read the set record. */
 void snapshot_set_own_cluster(struct admin_command *admin, struct store *store, struct cluster_id cluster);
 /* Returns limits that end a transfer at `by`, or when the user interrupts the command. */
 struct store_limits snapshot_limits(const struct admin_command *admin, struct deadline by);

@@ -1,0 +1,133 @@
+/* Which revision a time stands for. Revisions give the order, so a time that contradicts them is not trusted. */
+#include "usher/backup/rules/timeline_plan.h"
+
+#include "arrival.h"
+
+enum {
+    ACCURACY_S = ARRIVAL_TOLERANCE_MS / 1000, /* that the manual promises for the time of a change */
+    FOREIGN_SKEW_S = 60, /* between a member's clock and that of the store, or of the machine that reads */
+};
+
+static uint64_t higher(uint64_t a, uint64_t b) { return a > b ? a : b; }
+
+static bool was_stored_before(const struct timeline_segment *segment, uint64_t time)
+{
+    return segment->stored_s > 0 && segment->stored_s < backup_time_s(time);
+}
+
+/* A revision that was shipped twice counts with its earlier time. Once a change is known to be later than `time`, the
+ * segments after it do not count, whatever the clock of their shipper said. */
+static uint64_t received_before(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
+                                uint64_t before)
+{
+    uint64_t late = 0;
+
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        const struct timeline_segment *segment = &timeline->segments[i];
+        if (!cluster_id_equals(segment->cluster, cluster))
+            continue;
+        if (late > before && segment->first > late)
+            break;
+        if (segment->time < time)
+            before = higher(before, segment->last);
+        else if (late <= before)
+            late = segment->last;
+    }
+    return before;
+}
+
+/* Of those that contain the next revision, the one that received it first. */
+static struct timeline_segment *segment_after(const struct timeline *timeline, struct cluster_id cluster,
+                                              uint64_t revision)
+{
+    struct timeline_segment *best = NULL;
+
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        struct timeline_segment *segment = &timeline->segments[i];
+        if (cluster_id_equals(segment->cluster, cluster) && segment->last > revision && !segment->is_unreadable &&
+            !segment->lacks_time && (best == NULL || (segment->first <= revision + 1 && segment->time < best->time)))
+            best = segment;
+    }
+    return best;
+}
+
+/* The store's later date may come from a copy of the file, or show that the member's clock was behind. So the name
+ * counts only if no later snapshot contradicts it, and no segment has a better time for its revision. */
+static bool was_taken_before(const struct timeline *timeline, const struct snapshot_name *name, uint64_t time)
+{
+    if (name->time >= time)
+        return false;
+    if (name->stored_s == 0 || name->stored_s < backup_time_s(time) ||
+        name->stored_s < backup_time_s(name->time) + FOREIGN_SKEW_S)
+        return true;
+    return name->revision <= timeline_snapshot_after(timeline, name->cluster, time, 0) &&
+           timeline_run_start(timeline, name->cluster, name->revision) == 0;
+}
+
+struct timeline_moment timeline_locate(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
+                                       uint64_t before)
+{
+    struct timeline_moment moment = {.before = received_before(timeline, cluster, time, before)};
+
+    moment.existed = moment.before;
+    for (size_t i = timeline->snapshot_count; i-- > 0;) {
+        const struct snapshot_name *name = &timeline->snapshots[i].name;
+        if (!cluster_id_equals(name->cluster, cluster))
+            continue;
+        if (name->revision > moment.existed && was_taken_before(timeline, name, time))
+            moment.existed = name->revision;
+        moment.is_confirmed |= !name->is_future && name->revision >= moment.before &&
+                               backup_date_s(name->time, name->stored_s) > backup_time_s(time);
+    }
+    moment.next = segment_after(timeline, cluster, moment.existed);
+    moment.has_later = timeline_extent_of(timeline, cluster).newest > moment.existed;
+    return moment;
+}
+
+uint64_t timeline_last_before(const struct timeline_moment *moment, uint64_t seen)
+{
+    uint64_t last = higher(higher(seen, moment->before), moment->next->first - 1);
+
+    return seen > 0 || last <= moment->existed ? higher(last, moment->existed) : 0;
+}
+
+/* --- clock steps -------------------------------------------------------------------------------------------------- */
+/* A later segment that is dated before the earlier ones too is wrong itself, and contradicts nothing. */
+enum tri timeline_is_change_after(const struct timeline *timeline, const struct timeline_segment *segment,
+                                  int64_t change_s, uint64_t time, int64_t now_s)
+{
+    bool is_contradicted = change_s > now_s + FOREIGN_SKEW_S;
+    uint64_t previous_time = 0;
+
+    for (size_t i = 0; i < timeline->segment_count && !is_contradicted; i++) {
+        const struct timeline_segment *other = &timeline->segments[i];
+        if (!cluster_id_equals(other->cluster, segment->cluster))
+            continue;
+        if (other->last < segment->first && other->time < time)
+            previous_time = higher(previous_time, other->time);
+        is_contradicted = other->first > segment->last && other->time >= previous_time &&
+                          backup_time_s(other->time) + ACCURACY_S < change_s;
+    }
+    if (!is_contradicted)
+        return TRI_YES;
+    return was_stored_before(segment, time) ? TRI_NO : TRI_UNKNOWN;
+}
+
+uint64_t timeline_last_trusted(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
+                               uint64_t revision)
+{
+    const struct timeline_segment *trusted = NULL;
+    bool is_behind = false;
+
+    for (size_t i = 0; i < timeline->segment_count; i++) {
+        const struct timeline_segment *segment = &timeline->segments[i];
+        if (!cluster_id_equals(segment->cluster, cluster) || segment->first > revision ||
+            (trusted != NULL && segment->last <= trusted->last))
+            continue;
+        is_behind = trusted != NULL && !was_stored_before(segment, time) &&
+                    backup_time_s(segment->time) + ACCURACY_S < backup_time_s(trusted->time);
+        if (!is_behind && segment->time < time && (trusted == NULL || segment->time >= trusted->time))
+            trusted = segment;
+    }
+    return is_behind && trusted->last < revision ? trusted->last : revision;
+}
