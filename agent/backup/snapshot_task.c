@@ -33,8 +33,9 @@ struct snapshot_memory {
     int64_t due_since_ms, again_at_ms, write_again_at_ms;
     unsigned failures; /* since the snapshot became due */
     int64_t failed_at_ms;
-    int64_t blocked_since_ms; /* since when a due snapshot cannot even be attempted; 0 = it can */
-    struct message failure;   /* of our last attempt; empty = it succeeded, or there was none */
+    int64_t blocked_since_ms;         /* since when a due snapshot cannot even be attempted; 0 = it can */
+    struct message failure;           /* of our last attempt; empty = it succeeded, or there was none */
+    struct message retention_warning; /* of the last snapshot, if we took it; empty = none */
     struct cluster_origin origin;
     bool has_read_origin, has_warned_of_origin;
 };
@@ -111,6 +112,7 @@ static void learn(struct snapshot_memory *memory, const struct iteration *iterat
         return;
     if (memory->failures == 0) /* a whole round has passed without a failure of ours */
         message_clear(&memory->failure);
+    message_clear(&memory->retention_warning);
     memory->last = *reported;
     memory->is_unwritten = false;
 }
@@ -231,6 +233,20 @@ static void warn_of_shared_location(const struct usher *usher, const json_t *res
     usher_warn(usher, REASON_STORE_SHARED, "SnapshotLocationShared", &warning);
 }
 
+static void note_retention(struct snapshot_memory *memory, const struct usher *usher, const json_t *result)
+{
+    const char *line = json_get_text(result, "retention_warning");
+    bool was_failing = memory->retention_warning.text[0] != '\0';
+
+    message_clear(&memory->retention_warning);
+    if (line == NULL)
+        return;
+    message_parse_line(&memory->retention_warning, line);
+    log_message(LOG_LEVEL_WARN, reason_name(REASON_STORE_NOT_PRUNED), &memory->retention_warning);
+    if (!was_failing)
+        usher_event(usher, true, "RetentionFailed", &memory->retention_warning);
+}
+
 static void check_result(struct snapshot_memory *memory, const struct iteration *iteration, int64_t now_ms)
 {
     const struct world *world = iteration->usher->world;
@@ -246,6 +262,7 @@ static void check_result(struct snapshot_memory *memory, const struct iteration 
     memory->is_taking = false;
     if (state == JOB_DONE && taken_snapshot_read(result, &taken)) {
         warn_of_shared_location(iteration->usher, result);
+        note_retention(memory, iteration->usher, result);
         note_success(memory, iteration, now_ms, &taken);
         return;
     }
@@ -401,6 +418,8 @@ static void report(const void *own, struct report *out)
     out->status.is_taking_snapshot = memory->is_taking;
     out->status.snapshot_is_late = memory->is_late;
     out->status.origin = memory->origin;
+    out->status.is_retention_failing = memory->retention_warning.text[0] != '\0';
+    out->retention_warning = &memory->retention_warning;
     out->snapshot_failure = &memory->failure;
 }
 

@@ -119,6 +119,7 @@ static void fill_schedule(const struct sidecar *sidecar, struct published_status
     (void)add_warning(out, sidecar->report.shipping_warning);
     (void)add_warning(out, sidecar->report.location_loss_warning);
     (void)add_warning(out, sidecar->report.location_writer_warning);
+    (void)add_warning(out, sidecar->report.retention_warning);
 }
 
 /* Abandoning the old cluster empties the slots, so a slot that is missing has not joined the new one yet. */

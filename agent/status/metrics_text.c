@@ -342,6 +342,8 @@ static const struct metric metrics[] = {
     {"backup_restore_blocked", "snapshots.location.is_restore_blocked", write_gauge,
      "1 if a restore from the backup location would fail, ask for a cluster, or take another cluster's data, otherwise "
      "0. NaN if the location was not listed."},
+    {"backup_retention_failing", "snapshots.is_retention_failing", write_optional,
+     "1 if this agent took the last snapshot, and could not delete all expired backups, otherwise 0."},
     {"changes_revision", "snapshots.changes.restorable_revision", write_count,
      "Highest revision to which the continuous backup can restore the cluster. 0 if none is known. Absent without "
      "--snapshot-changes."},

@@ -327,6 +327,7 @@ static json_t *schedule_object(const struct published_status *published, int64_t
     put(&value, "is_late", json_boolean(published->tasks.snapshot_is_late));
     put(&value, "failures", count_of(published->counters.snapshots_failed));
     put(&value, "failure", text_or_null(schedule->failure));
+    put(&value, "is_retention_failing", json_boolean(published->tasks.is_retention_failing));
     put(&value, "location", location_object(&published->tasks.location, now_ms));
     put(&value, "origin", origin_new(&published->tasks.origin));
     if (published->tasks.changes.every_ms > 0)

@@ -38,7 +38,8 @@ OWNERS = {
 REPORT_OWNERS = {
     "backup/location_task.c": ["status.location", "location_loss_warning", "location_writer_warning"],
     "backup/shipping_task.c": ["status.changes", "has_work_before_exit", "shipping_warning"],
-    "backup/snapshot_task.c": ["status.last_snapshot", "status.is_taking_snapshot", "status.snapshot_is_late", "status.origin", "snapshot_failure"],
+    "backup/snapshot_task.c": ["status.last_snapshot", "status.is_taking_snapshot", "status.snapshot_is_late", "status.origin", "snapshot_failure",
+                               "status.is_retention_failing", "retention_warning"],
     "maintain/alarms_task.c": ["status.alarms", "no_space_alarm", "corrupt_alarm", "quota_is_near"],
     "maintain/archives_task.c": ["status.archives"],
     "maintain/certificates_task.c": ["status.certificate_until_s", "status.certificate_is_due", "status.peer_certificate_is_untrusted",

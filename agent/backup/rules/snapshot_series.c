@@ -87,6 +87,12 @@ struct held {
     size_t count, at[FORGOTTEN_MAX];
 };
 
+/* A clock that is ahead must not age the backups, so the store's date counts if it is earlier. */
+static int64_t now_s(const struct snapshot_retention *retention)
+{
+    return backup_date_s(retention->verified.time, retention->verified.stored_s);
+}
+
 static bool is_current(const struct snapshot_retention *retention, struct cluster_id cluster)
 {
     return cluster_id_equals(cluster, retention->verified.cluster);
@@ -133,7 +139,7 @@ static int64_t since_restore_s(const struct snapshot_retention *retention, const
     uint64_t claimed = digits_of(record->claim.time);
     int64_t at_s = backup_time_s(claimed > before->time ? claimed : before->time);
 
-    return backup_time_s(retention->verified.time) - (record->restore.at_s > at_s ? record->restore.at_s : at_s);
+    return now_s(retention) - (record->restore.at_s > at_s ? record->restore.at_s : at_s);
 }
 
 static bool must_hold(const struct snapshot_retention *retention, const struct snapshot_name *last,
@@ -183,17 +189,46 @@ static bool is_in_window(const struct snapshot_retention *retention, const struc
     int64_t window_s = retention->every_s * (int64_t)retention->keep - retention->every_s / 2;
 
     return retention->every_s > 0 && !retention->is_space_short && is_current(retention, name->cluster) &&
-           backup_time_s(retention->verified.time) - backup_time_s(name->time) < window_s;
+           now_s(retention) - backup_time_s(name->time) < window_s;
 }
 
-/* The period's first revisions need the last snapshot before it. */
-static bool is_in_period(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
-                         size_t at)
-{
-    int64_t start_s = backup_time_s(retention->verified.time) - retention->keep_for_s;
+struct period {
+    int64_t start_s;
+    uint64_t lowest; /* revision among the current cluster's snapshots in it */
+};
 
-    for (size_t i = at + 1; retention->keep_for_s > 0 && i < count && backup_time_s(names[i].time) < start_s; i++)
-        if (supersedes(retention, &names[i], &names[at]))
+/* A long pause and a step of the clock look the same. */
+static struct period find_period(const struct snapshot_retention *retention, const struct snapshot_name *names,
+                                 size_t count)
+{
+    struct period period = {now_s(retention) - retention->keep_for_s, UINT64_MAX};
+    const struct snapshot_name *next = NULL;
+
+    for (size_t i = count; i-- > 0;) {
+        bool is_ours = is_current(retention, names[i].cluster);
+        if (names[i].time > retention->verified.time || (!is_ours && !was_replaced(retention, names[i].cluster)))
+            continue;
+        if (next != NULL && retention->pause_max_s > 0 && names[i].stored_s > 0 &&
+            next->stored_s - names[i].stored_s > retention->pause_max_s)
+            period.start_s -= next->stored_s - names[i].stored_s - retention->pause_max_s;
+        if (backup_time_s(names[i].time) < period.start_s)
+            break;
+        if (is_ours && names[i].revision < period.lowest)
+            period.lowest = names[i].revision;
+        next = &names[i];
+    }
+    return period;
+}
+
+/* The period's first revisions need the last snapshot before it. One with a revision from within the period is of a
+ * clock that was behind. */
+static bool is_in_period(const struct snapshot_retention *retention, const struct snapshot_name *names, size_t count,
+                         size_t at, struct period period)
+{
+    for (size_t i = at + 1; retention->keep_for_s > 0 && i < count && backup_time_s(names[i].time) < period.start_s;
+         i++)
+        if (supersedes(retention, &names[i], &names[at]) &&
+            (!is_current(retention, names[i].cluster) || names[i].revision <= period.lowest))
             return false;
     return retention->keep_for_s > 0;
 }
@@ -206,7 +241,7 @@ static bool has_aged_out(const struct snapshot_retention *retention, const struc
     /* Keep any snapshot that is later than the verified one, or that holds more of its cluster's writes. */
     if (snapshot_name_compare(&names[at], &retention->verified) >= 0 ||
         !supersedes(retention, &retention->verified, &names[at]) || is_in_grace(retention, &names[at]) ||
-        is_in_window(retention, &names[at]) || is_in_period(retention, names, count, at))
+        is_in_window(retention, &names[at]))
         return false;
     for (size_t i = 0; i < held->count; i++) {
         if (held->at[i] == at)
@@ -218,19 +253,54 @@ static bool has_aged_out(const struct snapshot_retention *retention, const struc
     return ahead >= retention->keep;
 }
 
+/* The listed snapshot that permits deletions; NULL = none does. */
+static const struct snapshot_name *find_verified(const struct snapshot_retention *retention,
+                                                 const struct snapshot_name *names, size_t count)
+{
+    if (retention->is_before_write) {
+        const struct snapshot_name *newest =
+            snapshot_series_newest(names, count, retention->verified.cluster, INT64_MAX);
+        return newest != NULL && !newest->is_truncated && newest->revision <= retention->verified.revision ? newest
+                                                                                                           : NULL;
+    }
+    for (size_t i = 0; i < count; i++)
+        if (is_current(retention, names[i].cluster) && snapshot_name_compare(&names[i], &retention->verified) == 0)
+            return &names[i];
+    return NULL;
+}
+
+/* A snapshot from a clock that was ahead would keep all later segments until its date. It expires with one that the
+ * store has received later, and that has its writes. */
+static bool has_expired_with(const struct snapshot_name *name, const struct snapshot_name *expired)
+{
+    return expired != NULL && cluster_id_equals(name->cluster, expired->cluster) && name->stored_s > 0 &&
+           name->stored_s < expired->stored_s && name->revision <= expired->revision;
+}
+
 void snapshot_retention_decide(const struct snapshot_retention *retention, const struct snapshot_name *names,
                                size_t count, bool *out_deletes)
 {
-    const struct held held = find_held(retention, names, count);
-    bool has_verified = false;
+    const struct snapshot_name *verified = find_verified(retention, names, count), *expired = NULL;
+    struct snapshot_retention dated = *retention;
+    struct period period;
+    struct held held;
 
-    for (size_t i = 0; i < count; i++)
-        has_verified |=
-            is_current(retention, names[i].cluster) && snapshot_name_compare(&names[i], &retention->verified) == 0;
-    for (size_t i = 0; i < count; i++)
-        out_deletes[i] = has_verified && (retention->keep > 0 || retention->keep_for_s > 0) &&
-                         (is_current(retention, names[i].cluster) || was_replaced(retention, names[i].cluster)) &&
-                         has_aged_out(retention, names, count, i, &held);
+    memset(out_deletes, 0, count * sizeof *out_deletes);
+    if (verified == NULL || (retention->keep == 0 && retention->keep_for_s == 0))
+        return;
+    dated.verified.stored_s = retention->is_before_write ? 0 : verified->stored_s;
+    held = find_held(&dated, names, count);
+    period = find_period(&dated, names, count);
+    for (size_t i = 0; i < count && (expired == NULL || !retention->is_before_write); i++) {
+        if (&names[i] > verified)
+            out_deletes[i] = has_expired_with(&names[i], expired);
+        else if (&names[i] < verified &&
+                 (is_current(&dated, names[i].cluster) || was_replaced(&dated, names[i].cluster)))
+            out_deletes[i] =
+                !is_in_period(&dated, names, count, i, period) && has_aged_out(&dated, names, count, i, &held);
+        if (out_deletes[i] && &names[i] < verified)
+            expired = &names[i];
+    }
 }
 
 uint64_t snapshot_retention_oldest_kept(const struct snapshot_name *names, size_t count, const bool *deletes,

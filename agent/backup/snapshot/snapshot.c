@@ -6,14 +6,12 @@
 #include <string.h>
 
 #include "snapshot_origin.h"
+#include "snapshot_prune.h"
 #include "snapshot_scheduled.h"
 #include "snapshot_target.h"
 #include "usher/backup/entry_points.h"
-#include "usher/backup/rules/shipping_decision.h"
 #include "usher/backup/rules/snapshot_decision.h"
 #include "usher/backup/snapshot/snapshot_location.h"
-#include "usher/member/join/observe.h"
-#include "usher/record/shipping_json.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/utc_time.h"
 #include "usher/volume/data_dir.h"
@@ -22,7 +20,6 @@
 #include "usher/volume/wal_header.h"
 
 enum { ELECTION_MS = 10 * 1000, REQUEST_MS = 2000, SCHEDULED_WAIT_MS = 20 * 1000 };
-enum { PRUNE_LEAST_MS = 60 * 1000, PRUNE_SHARE = 16 };
 
 struct copy {
     struct admin_command *admin;
@@ -36,6 +33,7 @@ struct copy {
     enum reason outcome;
     const char *unverified_cause; /* why the snapshot does not count as verified; NULL = it does */
     enum tri has_v2_keys;
+    struct message retention_warning; /* empty = none */
 };
 
 /* --- Choosing the member --- */
@@ -162,6 +160,8 @@ static bool read_member(struct copy *copy, struct deadline by, struct usher_erro
     snapshot_record_origin(copy->admin, &copy->target, endpoint->cluster, by);
     address = endpoint->address;
     name_snapshot(copy, endpoint->revision, endpoint->cluster, by);
+    if (endpoint->db_size_bytes > 0)
+        snapshot_make_room(copy->admin, &copy->target, (uint64_t)endpoint->db_size_bytes);
     do {
         copy->target.name.revision = read_revision(admin, endpoint);
         is_done = world->maintenance.snapshot(world->self, address, &sink, by, err) && verify(copy, err) &&
@@ -281,123 +281,6 @@ static enum usher_exit take_from_cluster(struct copy *copy, struct deadline by, 
     return fail(copy, by, err);
 }
 
-/* Leaves room for a database that grows by half. */
-static bool is_space_short(const struct snapshot_target *target)
-{
-    const struct store_location *location = store_location(target->store);
-    int64_t free_bytes = location->kind == STORE_FILE ? data_dir_free_bytes(location->path) : -1;
-
-    return free_bytes >= 0 && (uint64_t)free_bytes < store_space_for_snapshot(store_written_bytes(target->store));
-}
-
-static bool has_diverged(const struct copy *copy)
-{
-    const struct settings *settings = copy->admin->settings;
-    struct shipping_progress progress;
-
-    return shipping_file_read(settings->data_dir, copy->target.name.cluster,
-                              shipping_location_id(settings->operands[0]), &progress) &&
-           progress.has_diverged;
-}
-
-/* A year of segments takes a day to delete, and the sidecar learns of the snapshot only when its job ends. The next
- * snapshot continues. */
-static struct store_limits retention_limits(const struct copy *copy)
-{
-    const struct settings *settings = copy->admin->settings;
-    struct store_limits limits = copy->target.limits;
-
-    if (settings->is_scheduled)
-        limits.deadline = deadline_earlier(limits.deadline,
-                                           deadline_in_ms(PRUNE_LEAST_MS + settings->snapshot_every_ms / PRUNE_SHARE));
-    return limits;
-}
-
-static bool has_flag(const struct settings *settings, const char *flag)
-{
-    for (int i = 1; i < settings->argument_count; i++) {
-        const char *word = settings->arguments[i];
-        if (strcspn(word, "=") == strlen(flag) && strncmp(word, flag, strlen(flag)) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* True if the schedule has a location, and the snapshot went to another one, such as an archive. */
-static bool is_other_location(const struct copy *copy)
-{
-    const struct settings *settings = copy->admin->settings;
-    const struct store_location *target = store_location(copy->target.store);
-    struct store_location configured;
-    struct usher_error ignored = {0};
-
-    if (settings->snapshot_to[0] == '\0')
-        return false;
-    if (!store_location_parse(settings->snapshot_to, &configured, &ignored))
-        return true;
-    return target->kind != configured.kind || strcmp(target->bucket, configured.bucket) != 0 ||
-           strcmp(target->path, configured.path) != 0 ||
-           (target->kind != STORE_FILE && has_flag(settings, "--s3-endpoint"));
-}
-
-/* A command in a pod inherits the variables of the schedule. In another location they can protect files, but only a
- * flag can cause a deletion. A count alone deletes nothing in a bucket. */
-static bool retention_applies(const struct copy *copy)
-{
-    const struct settings *settings = copy->admin->settings;
-    bool has_count = settings->snapshot_keep > 0, has_period = settings->snapshot_keep_for_ms > 0;
-
-    if (!is_other_location(copy))
-        return has_count || has_period;
-    if (has_period && has_flag(settings, "--snapshot-keep-for"))
-        return true;
-    return has_count && has_flag(settings, "--snapshot-keep") && store_location(copy->target.store)->kind == STORE_FILE;
-}
-
-static void report_deletions(const struct copy *copy)
-{
-    const struct settings *settings = copy->admin->settings;
-    struct store_deletions deleted = store_deleted(copy->target.store);
-
-    if (deleted.snapshots > 0 || deleted.other_files > 0)
-        admin_print(copy->admin, "%sretention deleted old backups in %s (snapshots: %llu, segments and markers: %llu)",
-                    settings->is_scheduled ? JOB_INFO_PREFIX : "", settings->operands[0],
-                    (unsigned long long)deleted.snapshots, (unsigned long long)deleted.other_files);
-}
-
-/* The new snapshot is stored, so a failure here is only a warning. */
-static void apply_retention(const struct copy *copy)
-{
-    struct usher *usher = &copy->admin->usher;
-    struct snapshot_retention retention = {.keep = usher->settings->snapshot_keep,
-                                           .keep_for_s = usher->settings->snapshot_keep_for_ms / 1000,
-                                           .verified = copy->target.name,
-                                           .record = &usher->record};
-    const struct store_limits limits = retention_limits(copy);
-    struct usher_error why;
-
-    if (!snapshot_target_is_series(&copy->target) || copy->unverified_cause != NULL || usher->settings->from_volume)
-        return;
-    if (!retention_applies(copy))
-        return;
-    if (has_diverged(copy)) {
-        admin_print(copy->admin, "warning: nothing is deleted, because the location has writes that the cluster lost");
-        return;
-    }
-    if (usher->settings->snapshot_changes_ms > 0)
-        retention.every_s = usher->settings->snapshot_every_ms / 1000;
-    retention.is_space_short = is_space_short(&copy->target);
-    observe_record(usher);
-    if (usher->record.state == RECORD_UNREADABLE)
-        admin_print(copy->admin,
-                    "warning: the set record cannot be read, so snapshots from before a restore are kept: %s",
-                    usher->observed.record_problem.text);
-    if (!store_prune(copy->target.store, &retention, &limits, &why))
-        admin_print(copy->admin, "warning: not all old backups were deleted, and the next snapshot continues: %s",
-                    why.text);
-    report_deletions(copy);
-}
-
 static void print_result(const struct copy *copy)
 {
     const struct admin_command *admin = copy->admin;
@@ -429,7 +312,7 @@ static void print_result(const struct copy *copy)
 /* The sidecar's schedule reads these fields too. */
 static json_t *result_fields(const struct copy *copy, bool is_saved)
 {
-    const char *warning = copy->scheduled.warning.text;
+    const char *warning = copy->scheduled.warning.text, *retention = copy->retention_warning.text;
     char text[UTC_TIME_BYTES], sum[STORE_SUM_TEXT_BYTES];
     json_t *damaged = json_array();
 
@@ -438,12 +321,13 @@ static json_t *result_fields(const struct copy *copy, bool is_saved)
     if (!is_saved)
         return json_pack("{so so}", "member", json_id_or_null(copy->decision.target.value), "damaged_members", damaged);
     utc_time_text(snapshot_time_to_unix(copy->target.name.time), UTC_RFC3339, text);
-    return json_pack("{so ss sI sI ss so so so so*}", "place", foreign_text(snapshot_target_text(&copy->target)),
+    return json_pack("{so ss sI sI ss so so so so* so*}", "place", foreign_text(snapshot_target_text(&copy->target)),
                      "time", text, "revision", (json_int_t)copy->target.name.revision, "bytes",
                      (json_int_t)copy->target.bytes, "sha256", store_sum_text(copy->target.sum, sum), "member",
                      json_id_or_null(copy->decision.target.value), "damaged_members", damaged, "has_v2_keys",
                      copy->has_v2_keys == TRI_UNKNOWN ? json_null() : json_boolean(copy->has_v2_keys == TRI_YES),
-                     "location_warning", warning[0] != '\0' ? foreign_text(warning) : NULL);
+                     "location_warning", warning[0] != '\0' ? foreign_text(warning) : NULL, "retention_warning",
+                     retention[0] != '\0' ? foreign_text(retention) : NULL);
 }
 
 static enum usher_exit take(struct copy *copy, struct usher_error *err)
@@ -465,7 +349,8 @@ static enum usher_exit take(struct copy *copy, struct usher_error *err)
     copy->outcome = copy->unverified_cause == NULL ? REASON_SNAPSHOT_SAVED : REASON_SNAPSHOT_UNVERIFIED;
     print_result(copy);
     scheduled_begin(&copy->scheduled, "deleting old snapshots in");
-    apply_retention(copy);
+    if (copy->unverified_cause == NULL)
+        snapshot_prune(copy->admin, &copy->target, &copy->retention_warning);
     return result;
 }
 
@@ -489,6 +374,7 @@ static enum usher_exit run(struct admin_command *admin, struct usher_error *err)
     copy.member_argument = settings->operand_count > 1 ? settings->operands[1] : NULL;
     admin_redirect_progress(admin, strcmp(settings->operands[0], "-") == 0);
     result = take(&copy, err);
+    snapshot_report_deletions(admin, &copy.target);
     admin_print_result(admin, result, copy.outcome, err, result_fields(&copy, result == USHER_EXIT_DONE));
     snapshot_target_close(&copy.target);
     return result;

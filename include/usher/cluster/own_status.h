@@ -54,7 +54,8 @@ struct task_status {
     /* -- snapshot_task.c -- */
     struct taken_snapshot last_snapshot; /* the newest known successful one, by any member */
     bool is_taking_snapshot;
-    bool snapshot_is_late; /* the last one is older than twice the interval */
+    bool is_retention_failing; /* we took the last snapshot, and could not delete all expired backups */
+    bool snapshot_is_late;     /* the last one is older than twice the interval */
     struct cluster_origin origin;
 
     struct shipping_status changes;  /* shipping_task.c */

@@ -78,5 +78,9 @@ USHER_MUST_CHECK bool s3_stat(struct s3 *s3, const struct store_location *object
 /* An absent object is a success. */
 USHER_MUST_CHECK bool s3_delete(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,
                                 struct usher_error *err);
+enum { S3_DELETES_MAX = 8 };
+/* Sends up to S3_DELETES_MAX deletes at once, each only once. Use s3_delete() for those that are not confirmed. */
+void s3_try_deletes(struct s3 *s3, const struct store_location *objects, size_t count,
+                    const struct store_limits *limits, bool *out_is_deleted);
 USHER_MUST_CHECK bool s3_read(struct s3 *s3, const struct store_location *from, const struct store_limits *limits,
                               const struct source_sink *to, struct usher_error *err);

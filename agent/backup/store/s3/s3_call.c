@@ -304,6 +304,7 @@ static bool set_transport_options(struct s3_call *call)
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_S) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_PRIVATE, call) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_WRITEDATA, call) == CURLE_OK;
 }
@@ -346,17 +347,24 @@ const char *s3_call_header(const struct s3_call *call, const char *name)
 }
 
 /* --- running the request ------------------------------------------------------------------------------------------ */
-static void record_completion(struct s3_call *call)
+/* Calls that share their connections also run together. */
+static void record_completions(CURLM *multi)
 {
     const CURLMsg *message;
     int left;
 
-    while ((message = curl_multi_info_read(call->multi, &left)) != NULL)
-        if (message->msg == CURLMSG_DONE) {
-            call->is_over = true;
-            call->result = message->data.result;
-            (void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->status);
-        }
+    while ((message = curl_multi_info_read(multi, &left)) != NULL) {
+        char *owner = NULL;
+        struct s3_call *call;
+
+        if (message->msg != CURLMSG_DONE ||
+            curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &owner) != CURLE_OK)
+            continue;
+        call = (void *)owner;
+        call->is_over = true;
+        call->result = message->data.result;
+        (void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->status);
+    }
 }
 
 /* Returns false, and sets err, if the call must be aborted. The idle timeout is longer once the whole body has been
@@ -403,7 +411,7 @@ static bool step(struct s3_call *call)
         call->has_local_error = true;
         return usher_error_set(call->err, "the S3 request failed with an internal libcurl error");
     }
-    record_completion(call);
+    record_completions(call->multi);
     if (call->is_over || (before > 0 && call->piece_bytes == 0))
         return true;
     check_send_queue(call);

@@ -79,13 +79,35 @@ static CURLM *shared_connections(struct s3 *s3)
 }
 
 /* One request for each object, because Google Cloud Storage has no DeleteObjects. */
+static struct s3_request delete_request(struct s3 *s3, const struct store_location *object)
+{
+    return (struct s3_request){.method = "DELETE",
+                               .key = object->path,
+                               .max_reply_bytes = S3_REPLY_BYTES,
+                               .connections = shared_connections(s3)};
+}
+
+void s3_try_deletes(struct s3 *s3, const struct store_location *objects, size_t count,
+                    const struct store_limits *limits, bool *out_is_deleted)
+{
+    struct s3_call calls[S3_DELETES_MAX] = {0};
+    struct usher_error ignored = {0};
+    bool is_begun = s3_renew(&s3->access, s3->backoff_ms, limits, &ignored);
+
+    for (size_t i = 0; is_begun && i < count; i++) {
+        const struct s3_request request = delete_request(s3, &objects[i]);
+        is_begun = s3_call_begin(&calls[i], &s3->access, limits, &request, &ignored);
+    }
+    for (size_t i = 0; i < count; i++)
+        out_is_deleted[i] = is_begun && s3_call_finish(&calls[i], &ignored);
+    for (size_t i = 0; i < count; i++)
+        s3_call_end(&calls[i]);
+}
+
 bool s3_delete(struct s3 *s3, const struct store_location *object, const struct store_limits *limits,
                struct usher_error *err)
 {
-    const struct s3_request request = {.method = "DELETE",
-                                       .key = object->path,
-                                       .max_reply_bytes = S3_REPLY_BYTES,
-                                       .connections = shared_connections(s3)};
+    const struct s3_request request = delete_request(s3, object);
     char cause[MESSAGE_BYTES / 4];
     struct s3_call call;
     bool is_deleted = s3_execute(s3, &request, object, limits, &call, err) || s3->is_absent;

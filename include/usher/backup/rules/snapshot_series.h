@@ -66,7 +66,12 @@ enum { RETENTION_GRACE_S = 24 * 60 * 60, RETENTION_HOLD_S = 7 * 24 * 60 * 60 };
 struct snapshot_retention {
     unsigned keep;                 /* 0 = all, unless `keep_for_s` is set */
     int64_t keep_for_s;            /* every revision of this period stays restorable; 0 = none is promised */
-    struct snapshot_name verified; /* the snapshot that was just written and verified; its time is "now" */
+    struct snapshot_name verified; /* the snapshot that was just written and verified; its date is "now" */
+    /* `verified` is about to be written, and needs room. The cluster's newest snapshot takes its place, and only the
+     * oldest of the expired snapshots is deleted. */
+    bool is_before_write;
+    /* Of a longer pause between two snapshots, only this much counts toward `keep_for_s`; 0 = all of it. */
+    int64_t pause_max_s;
     /* names the clusters that a restore replaced; NULL, unread or of another cluster = none */
     const struct set_record *record;
     bool is_space_short; /* the next snapshot does not fit unless one is deleted */

@@ -82,7 +82,8 @@ struct store_deletions {
 /* Returns what store_prune() has deleted since the store was opened, also before a failure. */
 struct store_deletions store_deleted(const struct store *store);
 /* Deletes only the snapshots that snapshot_retention_decide() selects, their markers, and the segments of their
- * clusters that end before snapshot_retention_oldest_kept(). It stops at the first failure, also of a listing. In a
+ * clusters that end before snapshot_retention_oldest_kept(). A file that cannot be deleted is skipped, and makes
+ * the call fail at its end. A failed listing, or a server that is out of order, ends it at once. In a
  * bucket it does nothing without `keep_for_s`. */
 USHER_MUST_CHECK bool store_prune(struct store *store, const struct snapshot_retention *retention,
                                   const struct store_limits *limits, struct usher_error *err);

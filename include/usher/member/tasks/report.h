@@ -50,6 +50,7 @@ struct report {
     const struct message *peer_url_warning;         /* the member list keeps our former peer URLs */
     const struct message *snapshot_failure;         /* our last failure, until a snapshot succeeds */
     const struct message *shipping_warning;         /* the continuous backup fails, or is behind */
+    const struct message *retention_warning;        /* expired backups remain after our last snapshot */
     const struct message *location_loss_warning;    /* the backup location lacks files that were saved */
     const struct message *location_writer_warning;  /* another cluster writes to it */
     const char *restore_advice;                     /* during an outage, the best source and its command */
