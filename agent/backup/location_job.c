@@ -67,6 +67,7 @@ enum usher_exit location_job_run(const struct command *command, int argc, char *
         return help_usage_error(command);
     }
     command_harden();
+    footprint_tune_heap(); /* freed blocks of large values would stay in the heap, and count toward the limit */
     footprint_shrink_thread_stacks();
     is_done = attempt_until_done(settings, job, &err);
     free(settings);
