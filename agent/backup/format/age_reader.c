@@ -122,6 +122,9 @@ static bool find_file_key(struct age_reader *reader, const struct header *header
     usher_error_set(err, "%s is encrypted for another key", source->label);
     usher_error_seen(err, "private keys in --decryption-key: %zu; recipients of the file: %zu; none match", count,
                      header->count);
+    if (strcmp(source->key_file, "-") == 0)
+        usher_error_seen(err, ". Of standard input, only the first line with a key is read: put several keys on one "
+                              "line, as the plugin does, or use --decryption-key=/dev/stdin");
     return usher_error_next(err, "%s", reason_remedy(REASON_STORE_KEY_WRONG));
 }
 
