@@ -8,6 +8,8 @@
  *   store_tool fetch LOCATION FILE
  *       Downloads as a restore does.
  *   store_tool newest LOCATION
+ *   store_tool prune LOCATION NAME KEEP_FOR_S
+ *       Applies the retention, as after the snapshot NAME.
  *   store_tool put LOCATION FOLDER NAME <FILE
  *       Writes an object. The suffix is added to NAME.
  *   store_tool get LOCATION FOLDER FILE
@@ -108,6 +110,13 @@ static bool get_objects(struct store *store, const char *folder, const char *pat
     return fclose(objects.to) == 0 && is_done;
 }
 
+static bool prune(struct store *store, const char *name, const char *keep_for_s, struct usher_error *err)
+{
+    struct snapshot_retention retention = {.keep_for_s = strtoll(keep_for_s, NULL, 10)};
+
+    return snapshot_name_read(name, &retention.verified) && store_prune(store, &retention, &limits, err);
+}
+
 int main(int argc, char *argv[])
 {
     struct settings *settings = calloc(1, sizeof *settings);
@@ -130,6 +139,8 @@ int main(int argc, char *argv[])
         is_done = put_object(store, argv[3], argv[4], &err);
     else if (is_done && strcmp(argv[1], "get") == 0 && argc == 5)
         is_done = get_objects(store, argv[3], argv[4], &err);
+    else if (is_done && strcmp(argv[1], "prune") == 0 && argc == 5)
+        is_done = prune(store, argv[3], argv[4], &err);
     else if (is_done)
         is_done = argc >= 4 && write_all(store, argv[3], argc > 4 ? argv[4] : "0", &err);
     if (is_done)

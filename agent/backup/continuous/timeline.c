@@ -92,12 +92,11 @@ static bool scan_for_time(struct backup *backup, struct usher_error *err)
 static bool resolve_time(struct backup *backup, struct usher_error *err)
 {
     const struct timeline_goal *goal = &backup->goal;
-    uint64_t trusted;
 
     if (!backup_list_time(backup, err) || !scan_for_time(backup, err))
         return false;
-    trusted = timeline_last_trusted(&backup->timeline, goal->cluster, goal->time, goal->revision);
-    return trusted == goal->revision || backup_refuse_clock(backup, trusted, err);
+    return !timeline_may_be_after(&backup->timeline, goal->cluster, goal->revision, goal->time) ||
+           backup_refuse_clock(backup, goal->revision, err);
 }
 
 static struct timeline_choice choose_cluster(const struct backup *backup, uint64_t first)

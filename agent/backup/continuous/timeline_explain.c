@@ -206,7 +206,7 @@ bool backup_refuse_clock(struct backup *backup, uint64_t before, struct usher_er
 {
     set_unknown_time(backup, "a clock was wrong", err);
     if (before > 0)
-        usher_error_seen(err, "the times of the changes after revision %" PRIu64 " contradict their order", before);
+        usher_error_seen(err, "the times of the changes around revision %" PRIu64 " contradict their order", before);
     usher_error_next(err, "use --to-revision; `etcd-usher changes --from=SOURCE` lists the revisions");
     return refuse(backup, REASON_TIMELINE_GAP, err);
 }

@@ -32,19 +32,18 @@ static struct lineage_cluster *find_or_add(struct lineage *lineage, struct clust
     return &lineage->of[at];
 }
 
-/* A snapshot does not tell when its revision was written. A lost site that returns saves changes that are days old. */
 static void note_revision(struct lineage_cluster *cluster, const struct lineage_file *file)
 {
     if (file->revision > cluster->newest) {
         cluster->newest = file->revision;
-        cluster->changed_after_s = cluster->last_write_s;
-        cluster->changed_by_s = file->at_s;
+        cluster->older_file_s = cluster->last_write_s;
+        cluster->newest_file = *file;
+    } else if (file->revision < cluster->newest) {
+        cluster->older_file_s = later(cluster->older_file_s, file->at_s);
+    } else if (file->is_segment == cluster->newest_file.is_segment ? file->at_s < cluster->newest_file.at_s
+                                                                   : file->is_segment) {
+        cluster->newest_file = *file;
     }
-    if (file->revision == cluster->newest)
-        cluster->changed_by_s = earlier(cluster->changed_by_s, file->at_s);
-    if (file->revision < cluster->newest || file->is_segment)
-        cluster->changed_after_s = later(cluster->changed_after_s, file->at_s);
-    cluster->changed_after_s = earlier(cluster->changed_after_s, cluster->changed_by_s);
 }
 
 bool lineage_add_file(struct lineage *lineage, const struct lineage_file *file)
@@ -84,6 +83,18 @@ bool lineage_add_marker(struct lineage *lineage, const struct lineage_marker *ma
 }
 
 /* --- the judgement ------------------------------------------------------------------------------------------------ */
+/* A snapshot does not tell when its revision was written: a lost site that returns saves changes that are days old.
+ * No change is earlier than a lower revision, or than its cluster, whatever its clock said. */
+static void date_last_change(struct lineage_cluster *cluster)
+{
+    const struct lineage_file *file = &cluster->newest_file;
+
+    if (!cluster->has_files)
+        return;
+    cluster->changed_after_s = file->is_segment ? file->at_s : earlier(cluster->older_file_s, file->at_s);
+    cluster->changed_by_s = later(file->at_s, later(cluster->older_file_s, cluster->origin.restored_at_s));
+}
+
 /* A segment that is uploaded again does not count: a lost site does that as soon as it returns. */
 static int64_t last_active_s(const struct lineage_cluster *cluster)
 {
@@ -213,8 +224,10 @@ void lineage_judge(struct lineage *lineage)
 {
     const struct lineage_cluster *end = lineage->of + lineage->count;
 
-    for (struct lineage_cluster *one = lineage->of; one < end; one++)
+    for (struct lineage_cluster *one = lineage->of; one < end; one++) {
+        date_last_change(one);
         link_origin(lineage, one);
+    }
     for (struct lineage_cluster *one = lineage->of; one < end; one++)
         find_parent(lineage, one);
     for (struct lineage_cluster *one = lineage->of; one < end; one++)

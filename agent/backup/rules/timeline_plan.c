@@ -62,9 +62,10 @@ uint64_t timeline_snapshot_after(const struct timeline *timeline, struct cluster
 /* --- clusters ----------------------------------------------------------------------------------------------------- */
 static void extend(struct timeline_extent *extent, uint64_t first, uint64_t last, uint64_t time)
 {
+    if (extent->oldest == 0 || first < extent->oldest)
+        extent->began = time;
     extent->oldest = lower_known(extent->oldest, first);
     extent->newest = higher(extent->newest, last);
-    extent->began = lower_known(extent->began, time);
     extent->ended = higher(extent->ended, time);
 }
 

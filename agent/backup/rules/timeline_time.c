@@ -51,17 +51,29 @@ static struct timeline_segment *segment_after(const struct timeline *timeline, s
     return best;
 }
 
-/* The store's later date may come from a copy of the file, or show that the member's clock was behind. So the name
- * counts only if no later snapshot contradicts it, and no segment has a better time for its revision. */
+/* Either the file was copied, or the member's clock was behind. */
+static bool was_stored_later(const struct snapshot_name *name)
+{
+    return name->stored_s > 0 && name->stored_s >= backup_time_s(name->time) + FOREIGN_SKEW_S;
+}
+
+/* A doubtful name counts only if no later snapshot contradicts it, and no segment has a better time for its revision.
+ */
 static bool was_taken_before(const struct timeline *timeline, const struct snapshot_name *name, uint64_t time)
 {
     if (name->time >= time)
         return false;
-    if (name->stored_s == 0 || name->stored_s < backup_time_s(time) ||
-        name->stored_s < backup_time_s(name->time) + FOREIGN_SKEW_S)
+    if (!was_stored_later(name) || name->stored_s < backup_time_s(time))
         return true;
-    return name->revision <= timeline_snapshot_after(timeline, name->cluster, time, 0) &&
-           timeline_run_start(timeline, name->cluster, name->revision) == 0;
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        const struct snapshot_name *other = &timeline->snapshots[i].name;
+        if (!cluster_id_equals(other->cluster, name->cluster) || other->time <= name->time)
+            continue;
+        if (snapshot_went_back(name, other) ||
+            (other->revision == name->revision && other->stored_s < name->stored_s && !was_stored_later(other)))
+            return false;
+    }
+    return timeline_run_start(timeline, name->cluster, name->revision) == 0;
 }
 
 struct timeline_moment timeline_locate(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
@@ -113,21 +125,37 @@ enum tri timeline_is_change_after(const struct timeline *timeline, const struct 
     return was_stored_before(segment, time) ? TRI_NO : TRI_UNKNOWN;
 }
 
-uint64_t timeline_last_trusted(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
-                               uint64_t revision)
+/* A backlog is read again later, so only the earliest segment of a revision has its time. */
+static bool is_dated_before_lower_revision(const struct timeline *timeline, const struct timeline_segment *segment)
 {
-    const struct timeline_segment *trusted = NULL;
-    bool is_behind = false;
+    int64_t latest_s = backup_time_s(segment->time) + ACCURACY_S;
+    uint64_t covered = 0;
+
+    for (size_t i = 0; i < timeline->snapshot_count; i++) {
+        const struct snapshot_name *name = &timeline->snapshots[i].name;
+        if (cluster_id_equals(name->cluster, segment->cluster) && name->revision < segment->first && !name->is_future &&
+            backup_date_s(name->time, name->stored_s) > latest_s)
+            return true;
+    }
+    for (const struct timeline_segment *other = timeline->segments; other < segment; other++) {
+        if (!cluster_id_equals(other->cluster, segment->cluster) || other->last <= covered)
+            continue;
+        if (other->last < segment->first && backup_date_s(other->time, other->stored_s) > latest_s)
+            return true;
+        covered = other->last;
+    }
+    return false;
+}
+
+bool timeline_may_be_after(const struct timeline *timeline, struct cluster_id cluster, uint64_t revision, uint64_t time)
+{
+    const struct timeline_segment *earliest = NULL;
 
     for (size_t i = 0; i < timeline->segment_count; i++) {
         const struct timeline_segment *segment = &timeline->segments[i];
-        if (!cluster_id_equals(segment->cluster, cluster) || segment->first > revision ||
-            (trusted != NULL && segment->last <= trusted->last))
-            continue;
-        is_behind = trusted != NULL && !was_stored_before(segment, time) &&
-                    backup_time_s(segment->time) + ACCURACY_S < backup_time_s(trusted->time);
-        if (!is_behind && segment->time < time && (trusted == NULL || segment->time >= trusted->time))
-            trusted = segment;
+        if (cluster_id_equals(segment->cluster, cluster) && segment->first <= revision && segment->last >= revision &&
+            (earliest == NULL || segment->time < earliest->time))
+            earliest = segment;
     }
-    return is_behind && trusted->last < revision ? trusted->last : revision;
+    return earliest != NULL && !was_stored_before(earliest, time) && is_dated_before_lower_revision(timeline, earliest);
 }

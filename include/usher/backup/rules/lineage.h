@@ -31,12 +31,14 @@ struct lineage_cluster {
     struct cluster_origin origin; /* unknown = it has no marker */
     int64_t restored_at_s;        /* 0 = unknown */
     bool is_marked_as_copy, has_files;
-    uint64_t oldest, newest;               /* the revisions of its files */
-    int64_t first_write_s, last_write_s;   /* the times of its files */
-    int64_t last_snapshot_s;               /* 0 = it has none */
-    int64_t changed_after_s, changed_by_s; /* its last change was between these; the first is 0 if unknown */
+    uint64_t oldest, newest;             /* the revisions of its files */
+    int64_t first_write_s, last_write_s; /* the times of its files */
+    int64_t last_snapshot_s;             /* 0 = it has none */
+    struct lineage_file newest_file;     /* the first one with the newest revision; a segment if there is one */
+    int64_t older_file_s;                /* the latest time of a file with a lower revision; 0 = it has none */
 
     /* Set by lineage_judge(): */
+    int64_t changed_after_s, changed_by_s;     /* its last change was between these; the first is 0 if unknown */
     struct lineage_cluster *replaced, *source; /* NULL = none */
     struct lineage_cluster *parent;            /* one of those two */
     int64_t left_source_s;

@@ -46,7 +46,7 @@ uint64_t timeline_snapshot_after(const struct timeline *timeline, struct cluster
 struct timeline_extent {
     struct cluster_id cluster;
     uint64_t oldest, newest; /* revisions */
-    uint64_t began, ended;   /* times */
+    uint64_t began, ended;   /* the time of its oldest revision, and the latest of all */
     bool has_segments;
 };
 
@@ -146,9 +146,9 @@ uint64_t timeline_last_before(const struct timeline_moment *moment, uint64_t see
  * Otherwise TRI_NO if the store had the whole segment before `time`. */
 enum tri timeline_is_change_after(const struct timeline *timeline, const struct timeline_segment *segment,
                                   int64_t change_s, uint64_t time, int64_t now_s);
-/* `revision` is dated before `time`. Returns it, unless its clock was set back: then the last one before that step. */
-uint64_t timeline_last_trusted(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,
-                               uint64_t revision);
+/* `revision` is dated before `time`. True if its clock was set back, so that this proves nothing. */
+bool timeline_may_be_after(const struct timeline *timeline, struct cluster_id cluster, uint64_t revision,
+                           uint64_t time);
 
 /* --- the plan --- */
 struct timeline_goal {

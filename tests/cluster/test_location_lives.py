@@ -1,0 +1,219 @@
+"""Seeded lives of a backup location: restores, forks, sites that return, strangers, clock steps, retention and lost files.
+
+The files are real, and the agent plans and builds each restore. Each revision puts a key of its own, so a result shows whose history it has.
+No restore raises the revision, so the clusters' revisions overlap. USHER_LIVES sets the number of seeds."""
+import gzip
+import json
+import os
+import random
+import re
+import shutil
+import subprocess
+import time
+from dataclasses import dataclass
+
+import pytest
+from aged_location import empty_snapshot
+from bed import Bed
+from bed.bed import USHER, built_tool
+from test_timeline import field
+
+START_S, STEP_S, STEPS, KEEP_FOR_S = 1_700_000_000, 600, 40, 3600
+MONTH_S = 30 * 86400
+
+
+def stamp(time_s):
+    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time_s))
+
+
+def run(*words):
+    return subprocess.run([*map(str, words)], env={}, capture_output=True, text=True, timeout=120)
+
+
+@dataclass
+class Cluster:
+    id: int
+    born_s: int
+    writes: list  # (key, true time) of each revision from 2 on
+    parent: "Cluster" = None
+    origin: str = ""  # the end of its markers' names
+    runs: bool = True
+    was_replaced: bool = False
+
+    @property
+    def revision(self):
+        return len(self.writes) + 1
+
+    def keys(self, revision):
+        return {key for key, _ in self.writes[:revision - 1]}
+
+    def history(self, until_s=2**40):
+        """This cluster and its ancestors, each with the time at which the history left it."""
+        return [(self, until_s), *(self.parent.history(self.born_s) if self.parent else [])]
+
+    def keys_at(self, time_s):
+        if time_s < self.born_s:
+            return self.parent.keys_at(time_s) if self.parent else None
+        return {key for key, written_s in self.writes if written_s < time_s}
+
+
+def write_segment(folder, cluster, first, dated_s):
+    puts = [field(4, field(1, key) + field(2, revision) + field(3, revision) + field(4, 1))
+            for revision, (key, _) in enumerate(cluster.writes, 2) if revision >= first]
+    path = folder / f"changes-{cluster.id:016x}/{first:019}-{cluster.revision:019}-{stamp(dated_s)}.gz"
+    path.parent.mkdir(exist_ok=True)
+    path.write_bytes(gzip.compress(field(1, 1) + field(2, cluster.id) + field(3, dated_s * 1000) + b"".join(puts) + field(8, len(puts))))
+    return path
+
+
+class Life:
+    def __init__(self, seed, folder, empty):
+        self.random, self.scratch, self.folder, self.empty = random.Random(seed), folder, folder / "backups", empty
+        self.now_s, self.clusters, self.location = START_S, [], f"file:{self.folder}"
+        self.restored_count, self.has_lost_files = 0, False
+        self.tool = built_tool("store_tool")
+        (self.folder / "lineage").mkdir(parents=True)
+        self.add_stranger()
+
+    def store(self, path):
+        os.utime(path, (self.now_s, self.now_s))
+        print(stamp(self.now_s), path.relative_to(self.folder))
+        return path
+
+    def last_saved(self, cluster):
+        """The highest revision in its files; 0 if it has none."""
+        return max([int(path.name.split("-")[2]) for path in self.folder.glob(f"etcd-*-{cluster.id:016x}.db")] +
+                   [int(path.name.split("-")[1]) for path in self.folder.glob(f"changes-{cluster.id:016x}/*")], default=0)
+
+    # --- events ---
+    def write(self, cluster, ahead_s=0):
+        first = cluster.revision + 1
+        for _ in range(self.random.randint(1, 3)):
+            cluster.writes.append((b"<key %d of %x>" % (cluster.revision + 1, cluster.id), self.now_s))
+        self.store(write_segment(self.folder, cluster, first, self.now_s + ahead_s))
+
+    def snapshot(self, cluster, ahead_s=0):
+        parts, path = self.scratch / "parts", self.folder / f"etcd-{stamp(self.now_s + ahead_s)}-{cluster.revision}-{cluster.id:016x}.db"
+        parts.mkdir()
+        (parts / f"etcd-{stamp(START_S)}-1-{cluster.id:016x}.db").write_bytes(self.empty)
+        write_segment(parts, cluster, 2, START_S)
+        assert run(USHER, "snapshot", f"file:{parts}", f"--write={path}").returncode == 0
+        shutil.rmtree(parts)
+        if cluster.origin:
+            (self.folder / f"lineage/{cluster.id:016x}-{stamp(self.now_s + ahead_s)}-{cluster.origin}.gz").touch()
+        return self.store(path)
+
+    def add_cluster(self, writes, parent=None, origin=""):
+        self.clusters.append(Cluster(0xa0 + len(self.clusters), self.now_s, writes, parent, origin))
+        print("a new cluster", origin)
+        self.snapshot(self.clusters[-1])
+
+    def add_stranger(self, _=None):
+        self.add_cluster([(b"<key of stranger %d>" % len(self.clusters), self.now_s)])
+
+    def restore_in_place(self, cluster):
+        cluster.runs, cluster.was_replaced = False, True
+        self.add_cluster(cluster.writes[:self.random.randint(1, len(cluster.writes))], cluster, f"replaces-{cluster.id:016x}")
+
+    def rehearse(self, cluster):
+        self.add_cluster(list(cluster.writes), cluster, f"from-{cluster.id:016x}-{stamp(self.now_s)}")
+
+    def recover(self, cluster):
+        cluster.runs = False
+        self.rehearse(cluster)
+
+    def let_a_site_return(self, _):
+        cluster = self.random.choice([cluster for cluster in self.clusters if not cluster.was_replaced])
+        self.random.choice([self.write, self.snapshot])(cluster)
+
+    def step_clock(self, cluster):
+        """A clock that is behind shows only beside earlier files, and not across a fork (agent/backup/README.md, Limits)."""
+        may_be_behind = not self.has_lost_files and all(other.was_replaced for other in self.clusters if other is not cluster)
+        ahead_s = self.random.choice([7201, MONTH_S, -MONTH_S if may_be_behind else 301])
+        self.random.choice([self.write, self.snapshot, self.prune])(cluster, ahead_s)
+
+    def lose_file(self, _):
+        path = self.random.choice(sorted([*self.folder.glob("*.db"), *self.folder.glob("changes-*/*")]) or [self.scratch / "none"])
+        self.has_lost_files = True
+        print("lost:", path)
+        if self.random.random() < 0.5:
+            path.unlink(missing_ok=True)
+        else:
+            path.write_bytes(b"")
+
+    def prune(self, cluster, ahead_s=0):
+        def results():
+            return [self.restore(f"--from-cluster={cluster.id:x}", f"--to-revision={revision}")[1] for revision in (oldest, cluster.revision)]
+        name, oldest = self.snapshot(cluster, ahead_s).name, 1 + len(cluster.keys_at(max(self.now_s - KEEP_FOR_S, cluster.born_s + 1)))
+        before = results()
+        assert run(self.tool, "prune", self.location, name, KEEP_FOR_S).returncode == 0
+        print("retention")
+        for earlier, later, revision in zip(before, results(), (oldest, cluster.revision)):
+            assert earlier != cluster.keys(revision) or later == earlier, "retention has deleted what a revision of the period needs"
+
+    def advance(self):
+        weights = {self.write: 14, self.snapshot: 2, self.prune: 3, self.step_clock: 2, self.restore_in_place: 1, self.recover: 1, self.rehearse: 0.5,
+                   self.let_a_site_return: 1, self.add_stranger: 0.3, self.lose_file: 1}
+        self.now_s += STEP_S
+        event, = self.random.choices(list(weights), weights.values())
+        event(self.random.choice([cluster for cluster in self.clusters if cluster.runs]))
+
+    # --- properties ---
+    def restore(self, *flags):
+        """The result, and its keys; None if it is refused."""
+        file = self.scratch / "written.db"
+        file.unlink(missing_ok=True)
+        result = json.loads(run(USHER, "snapshot", self.location, f"--write={file}", f"--data-dir={self.scratch}", "--output=json", *flags).stdout)
+        self.restored_count += result["ok"]
+        return result | {"flags": flags}, set(re.findall(rb"<key [\w ]+>", file.read_bytes())) if result["ok"] else None
+
+    def check_newest(self, cluster):
+        finding = json.loads(run(USHER, "check-location", self.location, f"{cluster.id:x}").stdout)
+        result, keys = self.restore(f"--from-cluster={cluster.id:x}")
+        assert keys in (None, cluster.keys(self.last_saved(cluster))), result
+        assert "refusal" in finding or result.get("revision") == finding["revision"], (finding, result)
+
+    def check_revision(self, cluster):
+        revision = self.random.randint(2, max(one.revision for one in self.clusters))
+        result, keys = self.restore(f"--from-cluster={cluster.id:x}", f"--to-revision={revision}")
+        allowed = [one.keys(revision) for one, left_s in cluster.history() if revision <= one.revision and one.writes[revision - 2][1] <= left_s]
+        assert keys is None or keys in allowed, result
+
+    def check_time(self, cluster):
+        time_s = self.random.randrange(START_S, self.now_s + 1, STEP_S) + STEP_S // 2
+        result, keys = self.restore(f"--from-cluster={cluster.id:x}", f"--to-time={time_s}")
+        expected = cluster.keys_at(time_s)
+        assert keys in (None, expected) or (result["ends_before_target"] and keys < expected), (stamp(time_s), result)
+
+    def check_new_cluster(self):
+        result, keys = self.restore()
+        if keys is None:
+            return
+        chosen, = (cluster for cluster in self.clusters if f"{cluster.id:x}" == result["cluster"])
+        assert keys == chosen.keys(self.last_saved(chosen)), result
+        changed_s = max(chosen.born_s, chosen.writes[len(keys) - 1][1])
+        for other in filter(self.last_saved, self.clusters):
+            assert other.history()[-1][0] is chosen.history()[-1][0], ("it has guessed between unrelated clusters", result)
+            assert other.writes[self.last_saved(other) - 2][1] <= changed_s, (f"cluster {other.id:x} has a later change", result)
+
+
+@pytest.fixture(scope="module", name="empty")
+def empty_fixture():
+    bed = Bed()
+    try:
+        return empty_snapshot(bed).read_bytes()
+    finally:
+        bed.close()
+
+
+@pytest.mark.parametrize("seed", range(int(os.environ.get("USHER_LIVES", 12))))
+def test_each_restore_is_exact_or_refused(seed, tmp_path, empty):
+    life = Life(seed, tmp_path, empty)
+    for _ in range(STEPS):
+        cluster = life.random.choice(life.clusters)
+        life.check_newest(cluster)
+        life.check_revision(cluster)
+        life.check_time(cluster)
+        life.check_new_cluster()
+        life.advance()
+    assert life.restored_count > STEPS // 2, "nearly everything was refused"
