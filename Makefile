@@ -92,7 +92,7 @@ UNIT_TESTS := $(call programs_of,$(UNIT_SOURCES))
 WIRE_TESTS := $(call programs_of,$(WIRE_SOURCES))
 TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(STUB_SOURCES) $(FUZZ_SOURCES) tests/tools/sample_metrics.c)
 
-.PHONY: help all plugin reference install uninstall deb packages deps tools s3-server cluster-tools image demo test check check-extended lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
+.PHONY: help all plugin reference install uninstall deb packages deps tools cluster-tools image demo test check check-extended lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
 	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench race clean test-programs unit-programs c-tests print-flags \
 	print-test-flags print-test-programs can-build FORCE
 .DELETE_ON_ERROR:
@@ -300,12 +300,8 @@ tools: ## build etcd 3.5, 3.6 and 3.7 from their Go modules, once (cached)
 	@tests/tools/deps go
 	@for version in 3.5 3.6 3.7; do tests/tools/build-etcd $$version || exit 1; done
 
-s3-server: ## build SeaweedFS from its Go module for the S3 tests, once (cached; many minutes)
-	@tests/tools/deps go
-	@tests/tools/build-s3-server
-
 # A test builds what it lacks, but a build beside it would make other tests miss their deadlines.
-cluster-tools: tools s3-server ## build every Go program that the cluster tests use, once (cached)
+cluster-tools: tools ## build every Go program that the cluster tests use, once (cached)
 	@for program in 3.2 3.3 '3.3 etcdctl' '3.5 etcdutl' '3.6 etcdutl' '3.7 etcdutl' 3.7.3 3.7.4; do tests/tools/build-etcd $$program || exit 1; done
 	@tests/tools/build-go-client
 

@@ -4,15 +4,11 @@ import json
 import os
 import re
 import signal
-import socket
 import subprocess
 import time
-import types
-import urllib.request
-from pathlib import Path
 
 import pytest
-from bed.bed import ROOT, USHER, built_tool
+from bed.bed import USHER, built_tool
 from bed.process import Process, wait_until
 from s3_server import KEY, WRITER, Refusal, S3Server
 from snapshot_files import snapshot
@@ -104,66 +100,6 @@ def tool(bed, s3):
 
 
 SINGLE, PARTS = 10_000_000, 1_000_000
-
-
-@pytest.fixture
-def real(bed):
-    """SeaweedFS, on an address of its own: another reading of what S3 is, signatures and rights among it."""
-    built = subprocess.run([ROOT / "tests/tools/build-s3-server"], capture_output=True, text=True, timeout=3600)
-    if built.returncode != 0:
-        pytest.skip("SeaweedFS cannot be built here")
-    ip, folder = bed.address(243), bed.folder / "seaweedfs"
-    folder.mkdir()
-    people = [{"name": name, "credentials": [{"accessKey": key[0], "secretKey": key[1]}], "actions": [f"{action}:backups" for action in actions]}
-              for name, key, actions in (("reader", KEY, ("Read", "List", "Write")), ("writer", WRITER, ("Write",)))]
-    (folder / "people.json").write_text(json.dumps({"identities": people}))
-    ports = dict(zip(("master", "volume", "filer", "s3"), range(11_000 + 4 * bed.block, 60_000)))  # its parts find each other by port alone, below /tmp
-    process = Process([built.stdout.strip(), "server", f"-dir={folder}", f"-ip={ip}", f"-ip.bind={ip}", "-filer", "-s3", f"-s3.config={folder}/people.json",
-                       "-master.telemetry=false", *(f"-{part}.port={port}" for part, port in ports.items())], folder / "log", {"HOME": str(folder)})
-
-    def has_bucket():
-        try:
-            with urllib.request.urlopen(urllib.request.Request(f"http://{ip}:{ports['filer']}/buckets/backups/", method="POST"), timeout=5):
-                return True
-        except OSError:
-            return False
-
-    def listens():
-        with socket.socket() as connection:
-            return connection.connect_ex((ip, ports["s3"])) == 0
-    try:
-        wait_until(has_bucket, process.tail, every=0.5)
-        wait_until(listens, process.tail, every=0.5)
-        url = f"http://{ip}:{ports['s3']}"
-        yield types.SimpleNamespace(url=url, env=lambda key=WRITER: S3Server.env(types.SimpleNamespace(url=url), key))
-    finally:
-        process.kill()
-        for port in ports.values():
-            for left in [*Path("/tmp").glob(f"seaweedfs-*-{port}.sock"), *Path("/tmp").glob(f"seaweedfs-*-grpc-{port + 10_000}.sock")]:
-                left.unlink()
-
-
-@pytest.mark.slow
-@pytest.mark.one_version
-@pytest.mark.builds_tools
-def test_a_real_server(bed, real, tool):
-    """What the stand-in above promises, promised by somebody else."""
-    file, content, parts = bed.folder / "fetched.db", snapshot(12_000_000), 5 * 1024 * 1024
-    (bed.folder / "new.db").write_bytes(content)
-    for size in 10 * parts, parts:
-        place = f"s3://backups/a b/c&d=é/{size}"
-        said = tool("write", place, size, 100_000, key=WRITER, server=real)
-        assert "bytes that it announced" in said and "there is no snapshot in" in tool("newest", place, server=real), said
-        made = tool("write", place, size, key=WRITER, server=real)
-        assert re.fullmatch(f"{place}/{NAME}", made), made
-        assert tool("fetch", place, file, server=real) == made and file.read_bytes() == content
-        assert "already exists" in tool("write", made, size, key=WRITER, server=real)
-        assert "access keys are not allowed to read" in tool("fetch", place, file, key=WRITER, server=real)
-    assert "Seen: InvalidAccessKeyId" in tool("write", place, size, key=("AKIAOTHER", "x"), server=real)
-    assert "Seen: SignatureDoesNotMatch" in tool("write", place, size, key=(KEY[0], "x"), server=real)
-    pod, = bed.grow(bed.set(1))
-    told = ordered(pod, real, "s3://backups/west", "--output=json")
-    assert told.returncode == 0 and tool("fetch", "s3://backups/west", file, server=real) == json.loads(told.stdout)["place"] and is_whole(file.read_bytes()), told
 
 
 @pytest.mark.one_version

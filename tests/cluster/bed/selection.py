@@ -14,7 +14,7 @@ from .process import IS_SAMPLE
 MARKERS = (
     "slow: takes a minute or more, so `make test` leaves it out, and CI takes a smaller sample",
     "always_in_ci: a slow scenario that is in every sample of CI",
-    "builds_tools: builds a program that takes many minutes, so no sample runs it",
+    "builds_tools: builds or installs a large program, so no sample runs it",
     "extended: left to `make check-extended`",
     "guide: reads a page of the manual, so a changed page repeats it",
     "versions(*names): applies only to these etcd versions",
