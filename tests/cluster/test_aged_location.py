@@ -70,7 +70,8 @@ def test_a_retention_of_a_year_lists_only_what_it_deletes(aged, bed, deploy, mon
     expired = list(location.snapshots)[:PER_DAY // PER_SNAPSHOT]
     done = location.run("snapshot", LOCATION, f"--endpoints=http://{west.pods[0].client}", f"--snapshot-keep-for={365 * 24 - 3}h")
     assert done.returncode == 0 and "warning" not in done.stdout + done.stderr, done
-    assert location.deletes == [*map(location.segment_name, range(2, PER_DAY + 1)), *expired]
+    assert sorted(location.deletes[:-len(expired)]) == [*map(location.segment_name, range(2, PER_DAY + 1))]
+    assert sorted(location.deletes[-len(expired):]) == expired
     assert location.requests["LIST"] < 20
 
 

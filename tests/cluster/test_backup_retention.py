@@ -1,12 +1,14 @@
-"""--snapshot-keep together with continuous backup."""
+"""Retention in a directory."""
 import subprocess
 
 import pytest
 from bed import call
 from bed.bed import USHER
 from bed.process import wait_until
-from bed.restore import put
+from bed.restore import Cluster, put
+from test_bucket_retention import stamp
 from test_continuous_backup import await_backup, plain_pods
+from test_rows import can_mount
 
 
 @pytest.mark.slow
@@ -26,3 +28,24 @@ def test_unscheduled_snapshots_do_not_use_up_the_retention(bed):
         wait_until(lambda: set(folder.glob("etcd-2*")) - before, "a snapshot saves the role", 120)
     await_backup([pod])
     subprocess.run([USHER, "snapshot", f"file:{folder}", f"--to-revision={early}", f"--write={bed.folder / 'early.db'}"], env={}, check=True, timeout=120)
+
+
+@pytest.mark.one_version
+@pytest.mark.skipif(not can_mount(), reason="it needs a small file system")
+def test_only_expired_snapshots_make_room_in_a_full_directory(bed):
+    def snapshot(period):
+        return subprocess.run([USHER, "snapshot", f"file:{folder}", f"--endpoints=http://{pod.client}", f"--snapshot-keep-for={period}"], env={},
+                              capture_output=True, text=True, timeout=120)
+    pod, folder = bed.set(1)[0].start_and_wait(), bed.folder / "backups"
+    old = [folder / f"etcd-{stamp(days)}-1-{Cluster.of(pod).id:0>16}.db" for days in (60, 50, 40)]
+    folder.mkdir()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=70m", "tmpfs", folder], check=True, timeout=60)
+    try:
+        for file in old:
+            file.write_bytes(bytes(4 * 2**20 + 32))
+        assert snapshot("90d").returncode != 0 and all(file.exists() for file in old)
+        done = snapshot("30d")
+        assert done.returncode == 0 and "snapshots: 2" in done.stdout + done.stderr, done
+        assert [file.exists() for file in old] == [False, False, True]
+    finally:
+        subprocess.run(["umount", "--lazy", folder], check=True, timeout=60)

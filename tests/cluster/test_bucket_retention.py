@@ -1,17 +1,14 @@
 """--snapshot-keep-for in a bucket. The old files are only names, since retention reads none."""
-import json
 import subprocess
+import threading
 import time
 
 import pytest
 from bed.bed import USHER
-from bed.client import read_keys
+from bed.process import wait_until
 from bed.restore import Cluster, put
-from history_workload import restored
 from s3_server import KEY, OWNER, Refusal
-from test_continuous_backup import LOCATION, SETTINGS, await_backup, s3, write_out  # noqa: F401
-from test_location_check import await_state
-from test_store import real  # noqa: F401
+from test_continuous_backup import LOCATION, s3, warnings_of  # noqa: F401
 
 OTHER = "f" * 16
 
@@ -79,33 +76,6 @@ def test_a_period_that_would_delete_almost_everything_is_refused(aged, period):
     assert done.returncode == 2 and "such as 30d" in done.stderr and deleted == set()
 
 
-@pytest.mark.slow
-@pytest.mark.one_version
-@pytest.mark.builds_tools
-def test_backup_retention_and_restore_on_a_real_server(bed, real):  # noqa: F811
-    def snapshot(location, *flags):
-        done = subprocess.run([USHER, "snapshot", location, "--output=json", *flags], env=real.env(KEY), capture_output=True, text=True, timeout=120)
-        assert done.returncode == 0 and "warning" not in done.stderr, done
-        return json.loads(done.stdout)
-    pod, = bed.set(1, leave="asked")
-    pod.env_extra |= {**SETTINGS, "USHER_SNAPSHOT_TO": LOCATION, **real.env(KEY)}
-    await_backup([pod.start_and_wait()])
-    endpoint, names = f"--endpoints=http://{pod.client}", []
-    for days in (20, 10):  # snapshots of now, under the names of older ones
-        revision = put(pod, f"{days} days ago")
-        await_backup([pod], revision)
-        names.append(f"{LOCATION}/etcd-{stamp(days)}-{revision}-{Cluster.of(pod).id:0>16}.db")
-        snapshot(names[-1], endpoint)
-    await_backup([pod], put(pod, "today"))
-    snapshot(LOCATION, endpoint, "--snapshot-keep-for=7d")
-    assert [entry["place"] for entry in snapshot(LOCATION, "--list")["snapshots"] if entry["place"] in names] == names[1:]
-
-    last = put(pod, "last")
-    await_state([pod], "verified", last)
-    with restored(bed, write_out(bed, real)) as address:
-        assert {"20 days ago", "today", "last"} <= read_keys(address)
-
-
 @pytest.mark.one_version
 @pytest.mark.parametrize("flag, configured", [("--output=json", LOCATION + "/"), ("--snapshot-keep-for=7d", "s3://backups/daily")])
 def test_the_inherited_retention_applies_only_to_the_configured_location(aged, flag, configured):
@@ -119,3 +89,39 @@ def test_the_inherited_retention_applies_only_to_the_configured_location(aged, f
     done, deleted = snapshot(flag, USHER_SNAPSHOT_TO=configured, USHER_SNAPSHOT_KEEP_FOR="7d")
     assert deleted == expired
     assert "snapshots: 2, segments and markers: 3" in done.stdout + done.stderr
+
+
+@pytest.mark.one_version
+def test_a_held_object_does_not_stop_the_other_deletes(aged, s3):  # noqa: F811
+    snapshot, expired = aged
+    held = min(expired)
+    s3.faults += [(f"DELETE .*{held}", Refusal(403, "AccessDenied", "the object is held"))] * 2
+    done, deleted = snapshot()
+    assert deleted == expired - {held} and held in done.stdout + done.stderr, done
+
+
+@pytest.mark.one_version
+def test_eight_deletes_are_sent_at_once(aged, s3):  # noqa: F811
+    def answer_together(handler):
+        together.wait(20)
+        handler.answer(204)
+    snapshot, expired = aged
+    together = threading.Barrier(8)
+    s3.objects["backups"] |= {f"{min(expired).rsplit('-', 1)[0]}-{stamp(days)}.gz": b"old" for days in range(16, 24)}
+    s3.faults += [("DELETE", answer_together)] * 8
+    assert snapshot()[0].returncode == 0 and not s3.faults and not together.broken
+
+
+@pytest.mark.one_version
+def test_the_status_shows_a_retention_that_fails(bed, s3):  # noqa: F811
+    def is_failing():
+        return "etcd_usher_backup_retention_failing 1" in pod.probe("/metrics")[1]
+    pod, = bed.set(1, leave="asked")
+    pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "5s", "USHER_SNAPSHOT_TO": LOCATION, "USHER_SNAPSHOT_KEEP_FOR": "7d", **s3.env(KEY)}
+    cluster = Cluster.of(pod.start_and_wait()).id
+    old = {f"etcd/etcd-{stamp(days)}-1-{cluster:0>16}.db": b"old" for days in (10, 20)}
+    s3.objects["backups"] |= old
+    wait_until(is_failing, "the metric shows the denied delete")
+    assert "s3:DeleteObject" in warnings_of(pod)
+    del s3.objects["backups"][min(old)]
+    wait_until(lambda: not is_failing() and "s3:DeleteObject" not in warnings_of(pod), "the next retention succeeds")

@@ -10,7 +10,8 @@ from bed.bed import USHER
 from bed.process import wait_until
 from bed.restore import deploy_fixture, log_of, put  # noqa: F401
 from s3_server import KEY, Refusal, S3Server, WRITER
-from test_continuous_backup import assert_restorable, await_backup, changes, s3, secure_pods, snapshots, start  # noqa: F401
+from test_backup_histories import take_snapshot, write
+from test_continuous_backup import assert_restorable, await_backup, changes, plain_pods, s3, secure_pods, snapshots, start, warnings_of  # noqa: F401
 
 pytestmark = pytest.mark.slow
 
@@ -130,3 +131,26 @@ def test_an_outage_of_the_store_proves_nothing_about_its_contents(bed, deploy, s
     assert refused.outcome == (3, "snapshot-unreadable") and "down for maintenance" in refused.output, refused.output
     await_state([pod], "unverified")
     assert "two clusters write" in json.dumps(json.loads(pod.probe("/status?own")[1])["warnings"])
+
+
+@pytest.mark.one_version
+def test_damage_that_a_listing_shows_is_reported(bed):
+    folder = bed.folder / "backups"
+    pod, = plain_pods(bed, folder, 1)
+    await_backup([pod.start_and_wait()])
+    await_state([pod], "verified")
+    first, = folder.glob("etcd-2*")
+    assert time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(status_of(pod)["location"]["oldest_restorable_at"])) in first.name
+
+    revision = put(pod, "saved")
+    await_backup([pod], revision)
+    take_snapshot(pod, folder).write_bytes(b"")
+    first.unlink()
+    await_state([pod], "verified", revision)
+    assert write(bed, folder).get("revision") == revision
+    assert f"had revision 1, and now has {revision}" in warnings_of(pod)
+
+    newest = max(folder.glob("etcd-2*"))
+    newest.rename(newest.with_name(newest.name.replace(f"Z-{revision}-", "Z-900-")))
+    await_state([pod], "incomplete", 900)
+    assert "etcd_usher_backup_restore_blocked 1" in pod.probe("/metrics")[1] and log_of(pod, "backup-not-restorable")

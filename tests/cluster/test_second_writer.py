@@ -10,7 +10,7 @@ from bed.releases import programs_of
 from bed.restore import COMPLETE, Cluster, deploy_fixture, put  # noqa: F401
 from history_workload import restored
 from s3_server import KEY, WRITER
-from test_backup_histories import next_second
+from test_backup_histories import next_second, write
 from test_continuous_backup import LOCATION, await_backup, s3  # noqa: F401
 
 pytestmark = pytest.mark.slow
@@ -52,33 +52,79 @@ def test_a_restore_in_production_does_not_take_the_copys_data(bed, deploy):
     production = start_production(bed, deploy)
     staging = start_from_backup(bed, deploy, production, "staging")
     write_and_save(production, staging, "test-data")
-    named = snapshots_of(production.folder, staging.pods[0])[-1]
+    flag = f"--from-cluster={Cluster.of(staging.pods[0]).id}"
 
     done = production.kubectl.usher("restore", "--from", production.location, "--yes")
     assert done.outcome == COMPLETE, done.output
-    assert "is a copy" in done.output and named.name in done.output
+    assert flag in done.output
     assert read_keys(production.pods[0].client) & {"customer", "test-data"} == {"customer"}
 
-    assert production.kubectl.usher("restore", "--from", f"file:{named}", "--yes").outcome == COMPLETE
+    assert production.kubectl.usher("restore", "--from", production.location, flag, "--yes").outcome == COMPLETE
     assert "test-data" in read_keys(production.pods[0].client)
 
 
-def test_both_warn_and_a_recovery_takes_productions_data(bed, deploy):
-    """Production writes nothing after the copy began. It lists the location every ten seconds."""
+def is_restore_blocked(pod):
+    return json.loads(pod.probe("/status?own")[1])["snapshots"]["location"]["is_restore_blocked"]
+
+
+def test_both_warn_of_a_fork_and_a_new_cluster_waits_for_a_name(bed, deploy):
     production = start_production(bed, deploy, every="80s")
     staging = start_from_backup(bed, deploy, production, "staging")
-    wait_until(lambda: two_writers(production.pods[0]) and two_writers(staging.pods[0]), "both clusters warn")
-    assert "this cluster is a copy" in json.dumps(two_writers(staging.pods[0]))
-    assert Cluster.of(staging.pods[0]).id in json.dumps(two_writers(production.pods[0]))
-    production.scale_to_zero()
+    ids = [Cluster.of(site.pods[0]).id for site in (production, staging)]
+    write_and_save(production, production, "later")
     write_and_save(production, staging, "test-data")
+    for site, other in zip((production, staging), reversed(ids)):
+        wait_until(lambda: "--from-cluster" in json.dumps(two_writers(site.pods[0])), "the cluster warns of the fork")
+        assert other in json.dumps(two_writers(site.pods[0])) and is_restore_blocked(site.pods[0])
+        site.scale_to_zero()
 
-    recovered = start_from_backup(bed, deploy, production, "recovered")
-    assert read_keys(recovered.pods[0].client) & {"customer", "test-data"} == {"customer"}
-    write_and_save(production, recovered, "after-the-recovery")
-    write_and_save(production, staging, "more-test-data")
-    checked = recovered.exec(recovered.pods[0], "snapshot", production.location, "--check", "--output=json")
-    assert json.loads(checked.stdout)["place"] == f"file:{snapshots_of(production.folder, recovered.pods[0])[-1]}"
+    pod, = bed.set(1, "recovered")
+    pod.env_extra |= {"USHER_RESTORE_FROM": production.location}
+    pod.new_life()
+    pod.start_sidecar("--with-init")
+    wait_until(lambda: all(text in pod.sidecar.log.read_text() for text in (*ids, "restore.fromCluster")), "the agent lists the candidates")
+    pod.sidecar.stop()
+    pod.flags["from-cluster"] = ids[0]
+    assert read_keys(pod.start_and_wait().client) & {"later", "test-data"} == {"later"}
+
+
+def test_a_lost_site_returns_and_the_fork_is_ended(bed, deploy):
+    lost = start_production(bed, deploy, every="80s", USHER_SNAPSHOT_CHANGES="1s")
+    parent = Cluster.of(await_backup(lost.pods)).id
+    lost.lose_nodes(*lost.pods)
+    site = start_from_backup(bed, deploy, lost, "recovered")
+    pod = await_backup(site.pods)
+    await_backup([pod], put(pod, "after-the-recovery"))
+    lost.return_nodes(*lost.pods)
+    write_and_save(lost, lost.wait_ready(), "stray")
+    lost.lose_nodes(*lost.pods)
+    moment = f"{next_second():%FT%TZ}"
+    await_backup([pod], put(pod, "mistake"))
+
+    assert Cluster.of(pod).id in site.kubectl.usher("snapshot", "verify").output
+    assert f"Cluster {Cluster.of(pod).id} is a copy" in site.kubectl.usher("snapshot", "list").output
+    done = site.kubectl.usher("restore", "--from", lost.location, "--to-time", moment, "--yes")
+    assert read_keys(pod.client) & {"after-the-recovery", "stray", "mistake"} == {"after-the-recovery"}, done.output
+
+    wait_until(lambda: is_restore_blocked(pod), "the restored cluster reports the fork")
+    (bed.folder / "archive").mkdir()
+    for path in list(lost.folder.glob(f"*{parent}*")):
+        path.rename(bed.folder / "archive" / path.name)
+    wait_until(lambda: is_restore_blocked(pod) is False and not two_writers(pod), "the warning ends")
+    assert [write(bed, folder).get("cluster") for folder in (lost.folder, bed.folder / "archive")] == [Cluster.of(pod).id, parent]
+
+
+def test_a_strangers_snapshot_is_used_only_if_it_is_named(bed, deploy):
+    production, stranger = start_production(bed, deploy), deploy(bed.set(1, "stranger")).start()
+    for _ in range(5):
+        put(stranger.pods[0], "test-data")
+    write_and_save(production, stranger, "test-data")
+    assert write(bed, production.folder)["reason"] == "snapshot-ambiguous"
+    assert write(bed, production.folder, "--from-cluster=abc")["reason"] == "snapshot-not-found"
+    for flags, key in ([], "customer"), (["--from-cluster", Cluster.of(stranger.pods[0]).id], "test-data"):
+        assert key in production.kubectl.usher("changes", "--from", production.location, *flags).output
+    assert production.kubectl.usher("restore", "--from", production.location, "--yes").outcome == COMPLETE
+    assert read_keys(production.pods[0].client) & {"customer", "test-data"} == {"customer"}
 
 
 def test_a_restore_into_an_empty_cluster_is_a_rehearsal_too(bed, deploy):
@@ -86,22 +132,9 @@ def test_a_restore_into_an_empty_cluster_is_a_rehearsal_too(bed, deploy):
     staging = deploy(bed.set(1, "staging"), env=production.values).start()
     assert staging.kubectl.usher("restore", "--from", production.location, "--yes").outcome == COMPLETE
     wait_until(lambda: snapshots_of(production.folder, staging.pods[0]), "the copy's first snapshot")
-    write_and_save(production, production, "later")
-    write_and_save(production, staging, "test-data")
-    checked = staging.exec(staging.pods[0], "snapshot", production.location, "--check", "--output=json")
-    assert json.loads(checked.stdout)["place"] == f"file:{snapshots_of(production.folder, production.pods[0])[-1]}"
-
-
-@pytest.mark.parametrize("day, chosen", [("05", "a"), ("12", None)])
-def test_a_copy_that_has_long_outlived_its_original_is_not_passed_over(bed, day, chosen):
-    """The files are empty, so the check fails, and names the one that it read."""
-    original, copy = f"etcd-20260102T000000Z-9-{'a' * 16}.db", f"etcd-202601{day}T000000Z-9-{'c' * 16}.db"
-    (bed.folder / "backups/lineage").mkdir(parents=True)
-    for name in (original, copy, f"lineage/{'c' * 16}-20260101T000001Z-from-{'a' * 16}-20260101T000000Z.gz"):
-        (bed.folder / "backups" / name).touch()
-    done = subprocess.run([USHER, "snapshot", f"file:{bed.folder}/backups", "--check", "--output=json"], capture_output=True, text=True, timeout=60)
-    result = json.loads(done.stdout)
-    assert original in result["message"] and (result["reason"] == "snapshot-ambiguous") == (copy in result["message"]) == (chosen is None), result
+    for key in "later", "last":
+        write_and_save(production, production, key)
+    assert write(bed, production.folder).get("cluster") == Cluster.of(production.pods[0]).id
 
 
 def test_a_recovered_cluster_is_no_copy_and_is_recovered_again(bed, deploy):
@@ -131,14 +164,9 @@ def test_a_deleted_rehearsal_is_not_in_the_way_after_retention(bed, deploy):
     listed = production.exec(production.pods[0], "snapshot", production.location, "--list", "--output=json")
     assert [entry["place"] for entry in json.loads(listed.stdout)["snapshots"] if entry.get("is_copy")] == [f"file:{stray}"]
 
-    wait_until(lambda: list(production.folder.glob("lineage/*-copy.gz")), "production has recorded the copy")
     production.scale_to_zero()
     older = subprocess.run([programs_of("efef1dad") / "etcd-usher", "snapshot", production.location, "--list"], capture_output=True, timeout=60)
     assert older.returncode == 0 and b"lineage" not in older.stdout
-    for file in set(production.folder.glob("*.db")) - {stray}:
-        file.unlink()
-    refused = subprocess.run([USHER, "snapshot", production.location, "--check"], capture_output=True, text=True, timeout=60)
-    assert refused.returncode != 0 and "those of a copy" in refused.stderr and stray.name in refused.stderr
 
 
 def test_segments_reveal_a_copy_with_write_only_credentials_and_encryption(bed, deploy, s3):  # noqa: F811
@@ -154,7 +182,6 @@ def test_segments_reveal_a_copy_with_write_only_credentials_and_encryption(bed, 
     next_second()
     revision = put(production.pods[0], "later")
     await_backup(production.pods, revision)
-    await_backup(staging.pods, put(staging.pods[0], "more-test-data"))
 
     for flags in ([], [f"--to-revision={revision}"], [f"--to-time={next_second():%FT%TZ}"]):
         file = bed.folder / f"written-{len(list(bed.folder.glob('written-*')))}.db"

@@ -89,6 +89,11 @@ class Location:
         path.write_bytes(self.history.segment(first, last, cluster, delay, is_late))
         return path
 
+    def add_marker(self, origin):
+        """Of the cluster OTHER."""
+        (self.folder / "lineage").mkdir(exist_ok=True)
+        (self.folder / f"lineage/{OTHER:016x}-{time_of(LATER):%Y%m%dT%H%M%SZ}-{origin}.gz").touch()
+
     def fill(self):
         """The first snapshot, and segments of ten revisions. Returns those by their first revision."""
         self.add_snapshot(BASE)
@@ -225,14 +230,17 @@ def test_a_time_stops_before_the_first_change_at_or_after_it(location):
     assert location.refusal(before(1))[0] == "target-not-in-backup"
 
 
-def test_a_time_between_two_clusters_names_the_later_one(location):
+def test_a_time_between_two_clusters_must_be_before_the_restore(location):
+    """Retention may have deleted the later cluster's first files."""
     location.add_snapshot(BASE)
     location.add_segment(11, 20)
-    assert "replaced" not in location.write(before(30))["text"]
     location.add_snapshot(LATER, cluster=OTHER)
-    result = location.write(before(30))
+    location.add_marker(f"from-{CLUSTER:016x}-{time_of(28):%Y%m%dT%H%M%SZ}")
+    result = location.write(before(24))
     assert (result["revision"], result["cluster"]) == (20, f"{CLUSTER:x}") and result["ends_before_target"]
-    assert "replaced" in result["text"] and f"cluster {OTHER:x}" in result["text"]
+    reason, message = location.refusal(before(36))
+    assert reason == "target-not-in-backup" and f"--from-cluster={CLUSTER:x}" in message
+    assert location.write(before(36), f"--from-cluster={CLUSTER:x}")["revision"] == 20
 
 
 @pytest.mark.parametrize("earlier, later", [(CLUSTER, OTHER), (OTHER, CLUSTER)])
@@ -289,9 +297,12 @@ def test_a_revision_of_two_clusters_needs_a_named_snapshot(location):
     location.fill()
     other = location.add_snapshot(LATER, cluster=OTHER)
     location.add_segment(41, 50, cluster=OTHER)
-    for flags in (), ("--to-revision=45",):
-        reason, message = location.refusal(*flags)
-        assert reason == "target-ambiguous" and other.name in message, message
+    location.add_marker(f"replaces-{CLUSTER:016x}")
+    reason, message = location.refusal("--to-revision=45")
+    assert reason == "target-ambiguous" and other.name in message, message
+    for cluster in f"{CLUSTER:x}", f"{OTHER:x}":
+        assert location.write("--to-revision=45", f"--from-cluster={cluster}")["cluster"] == cluster
+    assert location.write(f"--from-cluster={CLUSTER:x}", source=other)["code"] == 2
     assert location.write("--to-revision=45", source=other)["cluster"] == f"{OTHER:x}"
     assert location.write("--to-revision=55")["cluster"] == f"{CLUSTER:x}"
 
@@ -333,6 +344,7 @@ def test_changes_start_in_the_cluster_that_had_the_first_revision(location):
     location.add_segment(11, 20)
     location.add_snapshot(LATER, cluster=OTHER)
     location.add_segment(41, 50, cluster=OTHER)
+    location.add_marker(f"replaces-{CLUSTER:016x}")
     for first, last in (15, 20), (45, 50):
         done = location.run("changes", f"--from={location.text}", f"--data-dir={location.out.parent}", f"--from-revision={first}")
         assert done.returncode == 0 and f"revisions {first} to {last}" in done.stdout, done

@@ -124,8 +124,8 @@ static void two_clusters_in_one_location_are_refused(void **state)
     assert_true(write_one(store, 20261231000003, 1, "mine", true));
     assert_false(store_fetch(store, &limits, scratch_path("%s/copy", (char *)*state), &err));
     assert_int_equal(err.exit, USHER_EXIT_REFUSED);
-    assert_non_null(strstr(err.text, "two clusters write their snapshots to the same backup location"));
-    assert_non_null(strstr(err.text, "T000002Z-7-0000000000000002.db"));
+    assert_non_null(strstr(err.text, "--from-cluster"));
+    assert_non_null(strstr(err.text, "cluster 2 "));
     store_close(store);
 }
 

@@ -254,7 +254,8 @@ static void restore_resets_the_password_only_by_its_flag(void **state)
 /* The table above has every flag that --help shows, except those with their own tests. */
 static void help_shows_every_flag(void **state)
 {
-    static const char *const others[] = {"cert",
+    static const char *const others[] = {"from-cluster",
+                                         "cert",
                                          "key",
                                          "user",
                                          "password-file",
