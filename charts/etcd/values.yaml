@@ -554,7 +554,7 @@ snapshots:
     sse: ""
     # ID, alias or ARN of the KMS key. Implies sse: aws:kms
     sseKmsKeyId: ""
-    # Secret with the S3 server's CA certificate (ca.crt), if that is not a public CA
+    # Secret with the S3 server's CA certificate, if that is not a public CA. Its key is that of `tls.caFile`: ca.crt
     caSecret: ""
 
 networkPolicy:
