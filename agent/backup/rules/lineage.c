@@ -273,12 +273,17 @@ const struct lineage_cluster *lineage_other_head(const struct lineage *lineage, 
 }
 
 /* --- the choice --------------------------------------------------------------------------------------------------- */
-static const struct lineage_cluster *nearest_with_files(const struct lineage *lineage,
-                                                        const struct lineage_cluster *cluster)
+/* Until its first snapshot, a cluster has only the backups of the one that it replaced. If another cluster continues
+ * those, this one has left the location. */
+static const struct lineage_cluster *latest_own(const struct lineage *lineage, const struct lineage_cluster *own)
 {
-    for (size_t steps = 0; cluster != NULL && steps < lineage->count; steps++, cluster = cluster->parent)
+    const struct lineage_cluster *cluster = own;
+
+    for (size_t steps = 0; cluster != NULL && steps < lineage->count; steps++) {
         if (cluster->has_files)
-            return cluster;
+            return cluster == own || lineage_is_head(cluster) ? cluster : NULL;
+        cluster = cluster->parent == cluster->replaced ? cluster->parent : NULL;
+    }
     return NULL;
 }
 
@@ -301,7 +306,7 @@ static bool has_rival(const struct lineage *lineage, const struct lineage_cluste
 struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader)
 {
     const struct lineage_cluster *named = lineage_find(lineage, reader.named), *own = lineage_find(lineage, reader.own);
-    const struct lineage_cluster *latest = nearest_with_files(lineage, own);
+    const struct lineage_cluster *latest = latest_own(lineage, own);
 
     if (cluster_id_is_known(reader.named))
         return named != NULL && named->has_files ? (struct lineage_choice){named, named} : (struct lineage_choice){0};

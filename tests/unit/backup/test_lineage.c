@@ -84,6 +84,7 @@ static void a_history_is_chosen_or_left_to_the_user(void **state)
         {"own: beside a stranger", "p5@100 z50@200", 'p', 0, 'p'},
         {"own: before its first snapshot", "p5@100 q=p z50@200", 'q', 0, 'p'},
         {"own: one foreign history", RECOVERED, 'x', 0, 'r'},
+        {"own: its files were moved out", "p5@100 q=p r<q@200 r9@201", 'q', 0, 'r'},
         {"own: a foreign fork", RECOVERED "p+6@300", 'x', 0, 0},
         {"own: empty after a reinstall", "p5@100 e1@150", 'e', 0, 0},
         {"own: empty and alone", "e1@150", 'e', 0, 'e'},
@@ -110,6 +111,8 @@ static void a_history_has_its_source_only_up_to_the_restore(void **state)
     assert_int_equal(lineage_find(&lineage, id('p'))->selected_until_s, 200);
     assert_int_equal(lineage_find(&lineage, id('o'))->selected_until_s, 200);
     assert_int_equal(lineage_find(&lineage, id('d'))->selected_until_s, 0);
+    list("p5@100 r<p@200 p9@300"); /* r has left the location, so it reads all of p */
+    assert_int_equal(lineage_choose(&lineage, (struct lineage_reader){.own = id('r')}).head->id.value, 'p');
 }
 
 static void a_copy_is_a_cluster_whose_source_went_on(void **state)
