@@ -35,7 +35,7 @@ struct location_memory {
 
     unsigned repairs;
     int64_t repaired_at_ms;
-    struct message loss_warning, history_warning, writer_warning;
+    struct message loss_warning, history_warning, writer_warning, name_warning;
 };
 
 static struct location_schedule schedule_of(const struct iteration *iteration)
@@ -78,6 +78,17 @@ static void judge_writers(struct location_memory *memory, const struct iteration
         message_seen(&warning, "take this cluster's data, as long as it has the last change");
     set_warning(&memory->writer_warning, iteration, REASON_STORE_TWO_WRITERS, "SnapshotLocationHasTwoWriters",
                 &warning);
+}
+
+/* The same values would recover the named cluster again, without any write of this one. That needs no listing. */
+static void judge_name(struct location_memory *memory, const struct iteration *iteration)
+{
+    struct message warning;
+
+    if (!cluster_id_differs(iteration->usher->settings->history.cluster, iteration->cluster))
+        return;
+    message_set_reason(&warning, REASON_STORE_OLD_NAME);
+    set_warning(&memory->name_warning, iteration, REASON_STORE_OLD_NAME, "BackupNotRestorable", &warning);
 }
 
 /* --- our own files --- */
@@ -288,6 +299,8 @@ static void run_iteration(void *own, const struct iteration *iteration)
     int64_t now_ms = iteration_now_ms(iteration);
     bool has_snapshot = iteration->usher->settings->snapshot_every_ms > 0 && follow_reports(memory, iteration);
 
+    if (has_snapshot)
+        judge_name(memory, iteration);
     if (memory->is_checking)
         follow_check(memory, iteration, now_ms);
     else if (has_snapshot && iteration_last_status(iteration)->changes.report.progress.has_diverged)
@@ -306,6 +319,10 @@ static void report(const void *own, struct report *out)
     out->location_loss_warning =
         memory->loss_warning.text[0] != '\0' ? &memory->loss_warning : &memory->history_warning;
     out->location_writer_warning = &memory->writer_warning;
+    if (memory->name_warning.text[0] != '\0') {
+        out->status.location.is_recovery_blocked = true;
+        out->location_writer_warning = &memory->name_warning;
+    }
 }
 
 const struct sidecar_task task_location = {run_iteration, report, sizeof(struct location_memory)};

@@ -124,7 +124,8 @@ restore:
   # Bootstrap the cluster from a snapshot: s3://BUCKET/PREFIX or file:DIR for the newest there, or the full name of one. Ignored once the
   # cluster exists
   from: ""
-  # With `from`, for a location that has the backups of several clusters: the ID of the one to restore, in quotes
+  # With `from`, for a location that has the backups of several clusters: the ID of the one to restore, in quotes. Remove it once
+  # the cluster runs
   fromCluster: ""
   # With `from`: in the restored data, give root (and `auth.user`) the password of the current Secret. Needed if the snapshot's password is lost
   resetRootPassword: false

@@ -79,13 +79,15 @@ def test_both_warn_of_a_fork_and_a_new_cluster_waits_for_a_name(bed, deploy):
         site.scale_to_zero()
 
     pod, = bed.set(1, "recovered")
-    pod.env_extra |= {"USHER_RESTORE_FROM": production.location}
+    pod.env_extra |= production.values | {"USHER_RESTORE_FROM": production.location}
     pod.new_life()
     pod.start_sidecar("--with-init")
     wait_until(lambda: all(text in pod.sidecar.log.read_text() for text in (*ids, "restore.fromCluster")), "the agent lists the candidates")
     pod.sidecar.stop()
     pod.flags["from-cluster"] = ids[0]
     assert read_keys(pod.start_and_wait().client) & {"later", "test-data"} == {"later"}
+    assert f"--from-cluster={ids[1]}" in (pod.folder / "init.log").read_text()
+    wait_until(lambda: "from-cluster-outdated" in pod.sidecar.log.read_text() and is_restore_blocked(pod), "the agent asks to remove the flag")
 
 
 def test_a_lost_site_returns_and_the_fork_is_ended(bed, deploy):
@@ -121,6 +123,8 @@ def test_a_strangers_snapshot_is_used_only_if_it_is_named(bed, deploy):
     write_and_save(production, stranger, "test-data")
     assert write(bed, production.folder)["reason"] == "snapshot-ambiguous"
     assert write(bed, production.folder, "--from-cluster=abc")["reason"] == "snapshot-not-found"
+    refused = production.kubectl.usher("restore", "--from", production.location, "--to-revision=6", "--yes")
+    assert refused.code == 3 and f"--from-cluster={Cluster.of(stranger.pods[0]).id}" in refused.output, refused.output
     for flags, key in ([], "customer"), (["--from-cluster", Cluster.of(stranger.pods[0]).id], "test-data"):
         assert key in production.kubectl.usher("changes", "--from", production.location, *flags).output
     assert production.kubectl.usher("restore", "--from", production.location, "--yes").outcome == COMPLETE

@@ -311,12 +311,14 @@ bool timeline_fetch(const struct timeline_request *request, const char *path, st
     is_done = backup_open(backup, err) && resolve(backup, 0, err) && build(backup, err) &&
               (path == NULL || rename(backup->path, path) == 0 ||
                usher_error_errno(err, errno, "cannot rename %s", backup->path));
+    backup_warn_of_other_history(backup);
+    if (!is_done && backup->refusal != REASON_UNKNOWN && backup->result.other_history[0] != '\0')
+        usher_error_seen(err, "; %s", backup->result.other_history);
     if (is_done) {
         read_time(backup);
         if (path != NULL && backup->is_single && !backup_has_target(backup))
             backup_find_continuation(backup);
         backup->result.last_write_s = timeline_last_write_s(&backup->timeline, backup->goal.cluster);
-        backup_warn_of_other_history(backup);
         request->store->result = backup->result.stored;
         *out = backup->result;
     }

@@ -273,13 +273,15 @@ void backup_warn_of_other_history(struct backup *backup)
     const struct lineage_cluster *other;
     char time[UTC_TIME_BYTES];
 
-    if (backup->is_single || cluster_id_is_known(store->reader.named))
+    /* The name for --restore-from may be left from an earlier recovery. */
+    if (store->choice.latest == NULL ||
+        (cluster_id_is_known(store->reader.named) && !backup->request.has_no_target_flags))
         return;
     other = lineage_other_head(store->lineage, store->choice.latest->id);
     if (other != NULL)
         snprintf(backup->result.other_history, sizeof backup->result.other_history,
                  "this is the history of cluster %" PRIx64 ". The location also has that of cluster %" PRIx64
-                 ", which saved its last change at %s. If you want that data, add --from-cluster=%" PRIx64,
+                 ", which saved its last change at %s. If you want that data, use --from-cluster=%" PRIx64,
                  store->choice.head->id.value, other->id.value, utc_time_text(other->changed_by_s, UTC_RFC3339, time),
                  other->id.value);
 }

@@ -153,7 +153,8 @@ static bool ask_for_cluster(struct store *store, struct cluster_id missing, stru
     else
         usher_error_set(err, "the backup location has the histories of two clusters or more");
     list_candidates(store->lineage, err);
-    usher_error_next(err, "name the cluster whose data you want with --from-cluster=ID (chart: restore.fromCluster)");
+    usher_error_next(err, "name the cluster whose data you want with --from-cluster=ID (chart: restore.fromCluster). "
+                          "That may also be one that another was restored from");
     return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 

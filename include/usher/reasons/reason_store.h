@@ -49,4 +49,7 @@
       "take a snapshot. If this lasts, keep the files, and set another location (docs/disaster-recovery.md, A backup " \
       "has two histories)")                                                                                            \
     X(1227, STORE_NOT_PRUNED, "retention-failed", "Snapshots", "not all old backups were deleted",                     \
-      "correct the error that the message reports. The next snapshot continues the deletion")
+      "correct the error that the message reports. The next snapshot continues the deletion")                          \
+    X(1228, STORE_OLD_NAME, "from-cluster-outdated", "Snapshots",                                                      \
+      "--from-cluster is still set, so a reinstall would restore an earlier cluster's data",                           \
+      "remove --from-cluster (chart: restore.fromCluster) from the settings, and from your saved values")
