@@ -31,6 +31,7 @@ def aged_fixture(bed, s3):  # noqa: F811
                f"etcd/lineage/{cluster}-{stamp(20.1)}-replaces-{'e' * 16}.gz"}
     kept = {f"etcd/etcd-{stamp(8)}-7-{cluster}.db", f"etcd/etcd-{stamp(2)}-10-{cluster}.db", segment(6, 8, 7.5), segment(9, 12, 1),
             f"etcd/lineage/{cluster}-{stamp(8.1)}-replaces-{'e' * 16}.gz", f"etcd/etcd-{stamp(30)}-2-{OTHER}.db", segment(3, 4, 29, OTHER),
+            f"etcd/lineage/{cluster}-{stamp(21)}-replaces-{'e' * 16}-from-{OTHER}-{stamp(22)}.gz",
             f"etcd/changes-{cluster}/notes.txt", "etcd/of-another-tool.db", f"elsewhere/etcd-{stamp(30)}-1-{cluster}.db"}
     s3.objects["backups"].update(dict.fromkeys(expired | kept, b"old"))
     s3.page = 2
@@ -115,7 +116,7 @@ def test_eight_deletes_are_sent_at_once(aged, s3):  # noqa: F811
 @pytest.mark.one_version
 def test_the_status_shows_a_retention_that_fails(bed, s3):  # noqa: F811
     def is_failing():
-        return "etcd_usher_backup_retention_failing 1" in pod.probe("/metrics")[1]
+        return "etcd_usher_backup_retention_failing 1\n" in pod.probe("/metrics")[1]
     pod, = bed.set(1, leave="asked")
     pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "5s", "USHER_SNAPSHOT_TO": LOCATION, "USHER_SNAPSHOT_KEEP_FOR": "7d", **s3.env(KEY)}
     cluster = Cluster.of(pod.start_and_wait()).id

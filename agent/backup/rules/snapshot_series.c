@@ -293,7 +293,7 @@ void snapshot_retention_decide(const struct snapshot_retention *retention, const
     period = find_period(&dated, names, count);
     for (size_t i = 0; i < count && (expired == NULL || !retention->is_before_write); i++) {
         if (&names[i] > verified)
-            out_deletes[i] = has_expired_with(&names[i], expired);
+            out_deletes[i] = is_current(&dated, names[i].cluster) && has_expired_with(&names[i], expired);
         else if (&names[i] < verified &&
                  (is_current(&dated, names[i].cluster) || was_replaced(&dated, names[i].cluster)))
             out_deletes[i] =

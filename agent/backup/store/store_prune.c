@@ -145,7 +145,7 @@ struct marker_sweep {
     struct pruning *pruning;
     struct cluster_id cluster;
     int64_t until_s;                    /* deletes its markers up to this time */
-    char expired[2][MARKER_NAME_BYTES]; /* by is_copy: deleted once a later one is listed; "" = none */
+    char expired[3][MARKER_NAME_BYTES]; /* by kind: deleted once a later one is listed; "" = none */
 };
 
 static bool visit_marker(void *self, const struct folder_item *item, struct usher_error *err)
@@ -156,7 +156,7 @@ static bool visit_marker(void *self, const struct folder_item *item, struct ushe
 
     if (item->is_folder || !marker_name_read(item->name, &marker) || !cluster_id_equals(marker.cluster, sweep->cluster))
         return true;
-    expired = sweep->expired[marker.is_copy ? 1 : 0];
+    expired = sweep->expired[marker.is_copy ? 2 : cluster_id_is_known(marker.origin.source) ? 1 : 0];
     if (strcmp(item->name, expired) < 0) /* the server does not sort */
         return enqueue(sweep->pruning, LINEAGE_FOLDER, item->name, err);
     if (expired[0] != '\0' && !enqueue(sweep->pruning, LINEAGE_FOLDER, expired, err))

@@ -295,6 +295,22 @@ static void every_revision_of_the_period_is_kept(void **state)
         check(&rows[i]);
 }
 
+static void a_snapshot_from_the_future_expires_with_its_successor_unless_it_is_held(void **state)
+{
+    struct snapshot_name names[] = {{20280228120000, 10, {'c'}, .stored_s = FIRST_S},
+                                    {20280302120000, 20, .cluster = {'c'}},
+                                    {20280401120000, 10, {'c'}, .stored_s = FIRST_S - 60}};
+    const struct snapshot_retention retention = {.keep = 1, .verified = names[1], .record = &record};
+    bool deletes[3];
+
+    (void)state;
+    snapshot_retention_decide(&retention, names, 3, deletes);
+    assert_true(deletes[0] && !deletes[1] && deletes[2]);
+    names[0].cluster.value = names[2].cluster.value = 'b';
+    snapshot_retention_decide(&retention, names, 3, deletes);
+    assert_false(deletes[2]);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -306,6 +322,7 @@ int main(void)
         cmocka_unit_test_setup(the_hold_expires_after_seven_days, set_up),
         cmocka_unit_test_setup(nothing_is_held_if_the_restore_had_all_writes, set_up),
         cmocka_unit_test_setup(an_empty_cluster_does_not_follow_another_clusters_backups, set_up),
+        cmocka_unit_test_setup(a_snapshot_from_the_future_expires_with_its_successor_unless_it_is_held, set_up),
         cmocka_unit_test_setup(only_our_own_record_counts, set_up),
         cmocka_unit_test_setup(cluster_ids_are_compared_in_full, set_up),
         cmocka_unit_test_setup(of_equal_revisions_the_later_snapshot_is_offered, set_up),
