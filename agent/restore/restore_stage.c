@@ -115,10 +115,8 @@ static void add_changes(struct restore_run *run, const struct timeline *timeline
             run->facts.highest_backup = one.newest;
         if (one.has_segments && cluster_id_equals(one.cluster, ours))
             add_source(run,
-                       &(struct restore_source){.is_continuous = true,
-                                                .cluster = ours,
-                                                .revision = one.newest,
-                                                .at_s = snapshot_time_to_unix(one.ended)},
+                       &(struct restore_source){
+                           .is_continuous = true, .cluster = ours, .revision = one.newest, .at_s = one.ended_s},
                        location);
     }
 }

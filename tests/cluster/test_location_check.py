@@ -148,9 +148,9 @@ def test_damage_that_a_listing_shows_is_reported(bed):
     first.unlink()
     await_state([pod], "verified", revision)
     assert write(bed, folder).get("revision") == revision
-    assert f"had revision 1, and now has {revision}" in warnings_of(pod)
+    assert f"and now has {revision}" in warnings_of(pod)
 
     newest = max(folder.glob("etcd-2*"))
     newest.rename(newest.with_name(newest.name.replace(f"Z-{revision}-", "Z-900-")))
     await_state([pod], "incomplete", 900)
-    assert "etcd_usher_backup_restore_blocked 1" in pod.probe("/metrics")[1] and log_of(pod, "backup-not-restorable")
+    assert "etcd_usher_backup_restore_blocked 1\n" in pod.probe("/metrics")[1] and log_of(pod, "backup-not-restorable")

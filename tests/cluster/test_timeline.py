@@ -307,6 +307,17 @@ def test_a_revision_of_two_clusters_needs_a_named_snapshot(location):
     assert location.write("--to-revision=55")["cluster"] == f"{CLUSTER:x}"
 
 
+def test_a_time_before_a_restore_from_another_cluster_needs_a_name(location):
+    location.add_snapshot(BASE)
+    location.add_segment(11, 20)
+    location.add_snapshot(LATER, cluster=0xc3)
+    location.add_segment(41, 50, cluster=0xc3)
+    location.add_snapshot(LAST, cluster=OTHER)
+    location.add_marker(f"replaces-{CLUSTER:016x}-from-{0xc3:016x}-{time_of(LAST):%Y%m%dT%H%M%SZ}")
+    assert location.refusal(before(48))[0] == "target-ambiguous"
+    assert location.write(before(48), f"--from-cluster={CLUSTER:x}")["revision"] == 20
+
+
 def alter(segment, revision, history):
     """Gives one change of that revision another key."""
     change = history.changes(revision)[-1]

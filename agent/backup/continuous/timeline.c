@@ -131,6 +131,8 @@ static bool resolve(struct backup *backup, uint64_t first, struct usher_error *e
 
     goal->time = snapshot_time_from_unix(request->target.time_ms / 1000);
     choice = choose_cluster(backup, first);
+    if (request->target.time_ms > 0 && !backup->is_single && !cluster_id_is_known(choice.rival))
+        choice.rival = timeline_parallel_past(&backup->timeline, request->store->lineage, choice.cluster, goal->time);
     if (cluster_id_is_known(choice.rival))
         return backup_refuse_rivals(backup, choice, err);
     backup_select_cluster(backup, choice.cluster);
@@ -318,7 +320,7 @@ bool timeline_fetch(const struct timeline_request *request, const char *path, st
         read_time(backup);
         if (path != NULL && backup->is_single && !backup_has_target(backup))
             backup_find_continuation(backup);
-        backup->result.last_write_s = timeline_last_write_s(&backup->timeline, backup->goal.cluster);
+        backup->result.last_write_s = timeline_extent_of(&backup->timeline, backup->goal.cluster).ended_s;
         request->store->result = backup->result.stored;
         *out = backup->result;
     }

@@ -128,7 +128,7 @@ static void add_cluster(const struct backup *backup, struct cluster_id cluster, 
     if (base != NULL)
         backup_locate(backup, base, location);
     usher_error_seen(err, "cluster %" PRIx64 " ends with revision %" PRIu64 " at %s (snapshot: %s)", cluster.value,
-                     extent.newest, timeline_time_text(snapshot_time_to_unix(extent.ended) * 1000, time), location);
+                     extent.newest, timeline_time_text(extent.ended_s * 1000, time), location);
 }
 
 bool backup_refuse_rivals(struct backup *backup, struct timeline_choice choice, struct usher_error *err)
@@ -229,12 +229,13 @@ bool backup_refuse_between_clusters(struct backup *backup, struct usher_error *e
     char time[UTC_TIME_BYTES];
 
     set_unknown_time(backup, "no backup is kept of that time", err);
-    usher_error_seen(err,
-                     "the backup of cluster %" PRIx64 " ends at %s. It may have been replaced since, and the backup of "
-                     "cluster %" PRIx64 " begins later",
-                     backup->goal.cluster.value,
-                     utc_time_text(timeline_last_write_s(&backup->timeline, backup->goal.cluster), UTC_RFC3339, time),
-                     backup->request.store->choice.head->id.value);
+    usher_error_seen(
+        err,
+        "the backup of cluster %" PRIx64 " ends at %s. It may have been replaced since, and the backup of "
+        "cluster %" PRIx64 " begins later",
+        backup->goal.cluster.value,
+        utc_time_text(timeline_extent_of(&backup->timeline, backup->goal.cluster).ended_s, UTC_RFC3339, time),
+        backup->request.store->choice.head->id.value);
     usher_error_next(err, "choose a later time. For the end of the earlier cluster, use --from-cluster=%" PRIx64,
                      backup->goal.cluster.value);
     return refuse(backup, REASON_TIMELINE_OUT_OF_RANGE, err);

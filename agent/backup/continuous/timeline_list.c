@@ -287,6 +287,9 @@ bool backup_list_beside(struct backup *backup, struct cluster_id cluster, struct
     if (timeline_list_snapshots(backup->request.store, backup->request.limits, &others, &ignored) &&
         timeline_snapshot_before(&others, cluster, UINT64_MAX) > latest)
         latest = timeline_snapshot_before(&others, cluster, UINT64_MAX);
+    backup->snapshot_after =
+        timeline_snapshot_after(&others, cluster, snapshot_time_from_unix(backup->request.target.time_ms / 1000),
+                                backup->timeline.snapshots[0].name.revision);
     timeline_free(&others);
     backup->tail_from = timeline_listing_start(latest);
     return list_for_goal(backup, &(struct listing){.cluster = cluster, .from = backup->tail_from, .to = UINT64_MAX},
@@ -333,7 +336,9 @@ bool backup_list_revisions(struct backup *backup, uint64_t first, uint64_t last,
 bool backup_list_time(struct backup *backup, struct usher_error *err)
 {
     uint64_t before = timeline_snapshot_before(&backup->timeline, backup->goal.cluster, backup->goal.time);
-    uint64_t after = timeline_snapshot_after(&backup->timeline, backup->goal.cluster, backup->goal.time, before);
+    uint64_t after = backup->is_single
+                         ? backup->snapshot_after
+                         : timeline_snapshot_after(&backup->timeline, backup->goal.cluster, backup->goal.time, before);
 
     return cover(backup, timeline_listing_start(before),
                  after < UINT64_MAX - SEGMENT_REVISIONS_MAX ? after + SEGMENT_REVISIONS_MAX : UINT64_MAX, err);

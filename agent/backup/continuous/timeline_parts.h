@@ -18,6 +18,7 @@ struct backup {
     /* Which segments of the goal's cluster are listed, by their first revision: */
     uint64_t tail_from;               /* all from here on; 0 also if none is to be listed */
     uint64_t window_from, window_end; /* and these, without the end; `window_end` 0 = none */
+    uint64_t snapshot_after;          /* is_single: timeline_snapshot_after() of the target, among all in the folder */
     char path[PATH_BYTES + 128];      /* of the copy of a snapshot; "" = snapshots are only verified */
     bool hides_copy;                  /* it is unlinked at once, so that a killed command leaves no file */
     bool shows_times;                 /* a replay then prefers segments with measured times */

@@ -60,13 +60,14 @@ uint64_t timeline_snapshot_after(const struct timeline *timeline, struct cluster
 }
 
 /* --- clusters ----------------------------------------------------------------------------------------------------- */
-static void extend(struct timeline_extent *extent, uint64_t first, uint64_t last, uint64_t time)
+static void extend(struct timeline_extent *extent, uint64_t first, uint64_t last, int64_t date_s)
 {
-    if (extent->oldest == 0 || first < extent->oldest)
-        extent->began = time;
+    if (extent->began_s == 0 || date_s < extent->began_s)
+        extent->began_s = date_s;
+    if (extent->ended_s == 0 || date_s > extent->ended_s)
+        extent->ended_s = date_s;
     extent->oldest = lower_known(extent->oldest, first);
     extent->newest = higher(extent->newest, last);
-    extent->ended = higher(extent->ended, time);
 }
 
 struct timeline_extent timeline_extent_of(const struct timeline *timeline, struct cluster_id cluster)
@@ -76,13 +77,14 @@ struct timeline_extent timeline_extent_of(const struct timeline *timeline, struc
     for (size_t i = 0; i < timeline->snapshot_count; i++) {
         const struct timeline_snapshot *snapshot = &timeline->snapshots[i];
         if (is_of(snapshot, cluster))
-            extend(&extent, revision_of(snapshot), revision_of(snapshot), snapshot->name.time);
+            extend(&extent, revision_of(snapshot), revision_of(snapshot),
+                   backup_date_s(snapshot->name.time, snapshot->name.stored_s));
     }
     for (size_t i = 0; i < timeline->segment_count; i++) {
         const struct timeline_segment *segment = &timeline->segments[i];
         if (!cluster_id_equals(segment->cluster, cluster))
             continue;
-        extend(&extent, segment->first, segment->last, segment->time);
+        extend(&extent, segment->first, segment->last, backup_date_s(segment->time, segment->stored_s));
         extent.has_segments = true;
     }
     return extent;
@@ -142,18 +144,6 @@ static struct lineage_file file_at(const struct timeline *timeline, size_t at)
                                  .is_segment = true};
 }
 
-int64_t timeline_last_write_s(const struct timeline *timeline, struct cluster_id cluster)
-{
-    int64_t last_s = 0;
-
-    for (size_t i = 0; i < timeline->snapshot_count + timeline->segment_count; i++) {
-        const struct lineage_file file = file_at(timeline, i);
-        if (cluster_id_equals(file.cluster, cluster) && file.at_s > last_s)
-            last_s = file.at_s;
-    }
-    return last_s;
-}
-
 bool timeline_add_to_lineage(const struct timeline *timeline, struct lineage *lineage)
 {
     for (size_t i = 0; i < timeline->snapshot_count + timeline->segment_count; i++) {
@@ -166,7 +156,7 @@ bool timeline_add_to_lineage(const struct timeline *timeline, struct lineage *li
 
 static bool ran_together(const struct timeline_extent *one, const struct timeline_extent *other)
 {
-    return one->began < other->ended && other->began < one->ended;
+    return one->began_s < other->ended_s && other->began_s < one->ended_s;
 }
 
 static void add_rival(struct timeline_choice *choice, struct cluster_id rival, struct cluster_id preferred)
@@ -199,17 +189,30 @@ struct timeline_choice timeline_choose_by_revision(const struct timeline *timeli
 struct timeline_choice timeline_choose_by_time(const struct timeline *timeline, uint64_t time,
                                                struct cluster_id preferred)
 {
-    struct timeline_extent best = {.began = UINT64_MAX};
+    struct timeline_extent best = {.began_s = INT64_MAX};
+    int64_t time_s = backup_time_s(time);
     struct timeline_choice choice;
 
     for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
-        if (best.began > time ? one.began < best.began : one.began <= time && one.began > best.began)
+        if (best.began_s > time_s ? one.began_s < best.began_s : one.began_s <= time_s && one.began_s > best.began_s)
             best = one;
     choice = (struct timeline_choice){.cluster = best.cluster};
     for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
-        if (cluster_id_differs(one.cluster, best.cluster) && one.began <= time && ran_together(&one, &best))
+        if (cluster_id_differs(one.cluster, best.cluster) && one.began_s <= time_s && ran_together(&one, &best))
             add_rival(&choice, one.cluster, preferred);
     return choice;
+}
+
+struct cluster_id timeline_parallel_past(const struct timeline *timeline, const struct lineage *lineage,
+                                         struct cluster_id chosen, uint64_t time)
+{
+    int64_t time_s = backup_time_s(time);
+
+    for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
+        if (cluster_id_differs(one.cluster, chosen) && one.began_s <= time_s &&
+            lineage_was_current(lineage, one.cluster, time_s) && lineage_was_current(lineage, chosen, time_s))
+            return one.cluster;
+    return (struct cluster_id){0};
 }
 
 /* --- chains of segments ------------------------------------------------------------------------------------------- */

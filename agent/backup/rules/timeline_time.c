@@ -104,32 +104,41 @@ uint64_t timeline_last_before(const struct timeline_moment *moment, uint64_t see
 }
 
 /* --- clock steps -------------------------------------------------------------------------------------------------- */
+static bool is_ahead_of_store(const struct timeline_segment *segment)
+{
+    return segment->stored_s > 0 && backup_time_s(segment->time) - FOREIGN_SKEW_S > segment->stored_s;
+}
+
 /* A later segment that is dated before the earlier ones too is wrong itself, and contradicts nothing. */
 enum tri timeline_is_change_after(const struct timeline *timeline, const struct timeline_segment *segment,
                                   int64_t change_s, uint64_t time, int64_t now_s)
 {
     bool is_contradicted = change_s > now_s + FOREIGN_SKEW_S;
+    bool is_store_behind = false;
     uint64_t previous_time = 0;
 
     for (size_t i = 0; i < timeline->segment_count && !is_contradicted; i++) {
         const struct timeline_segment *other = &timeline->segments[i];
         if (!cluster_id_equals(other->cluster, segment->cluster))
             continue;
-        if (other->last < segment->first && other->time < time)
+        if (other->last < segment->first && other->time < time) {
             previous_time = higher(previous_time, other->time);
+            is_store_behind = is_ahead_of_store(other);
+        }
         is_contradicted = other->first > segment->last && other->time >= previous_time &&
                           backup_time_s(other->time) + ACCURACY_S < change_s;
     }
-    if (!is_contradicted)
-        return TRI_YES;
-    return was_stored_before(segment, time) ? TRI_NO : TRI_UNKNOWN;
+    if (is_contradicted)
+        return was_stored_before(segment, time) ? TRI_NO : TRI_UNKNOWN;
+    /* The store's date alone does not tell which of the two clocks was wrong. */
+    return was_stored_before(segment, time) && is_ahead_of_store(segment) && !is_store_behind ? TRI_UNKNOWN : TRI_YES;
 }
 
 /* A backlog is read again later, so only the earliest segment of a revision has its time. */
 static bool is_dated_before_lower_revision(const struct timeline *timeline, const struct timeline_segment *segment)
 {
     int64_t latest_s = backup_time_s(segment->time) + ACCURACY_S;
-    uint64_t covered = 0;
+    struct timeline_chain chain = {.cluster = segment->cluster};
 
     for (size_t i = 0; i < timeline->snapshot_count; i++) {
         const struct snapshot_name *name = &timeline->snapshots[i].name;
@@ -137,12 +146,12 @@ static bool is_dated_before_lower_revision(const struct timeline *timeline, cons
             backup_date_s(name->time, name->stored_s) > latest_s)
             return true;
     }
-    for (const struct timeline_segment *other = timeline->segments; other < segment; other++) {
-        if (!cluster_id_equals(other->cluster, segment->cluster) || other->last <= covered)
-            continue;
-        if (other->last < segment->first && backup_date_s(other->time, other->stored_s) > latest_s)
+    while (chain.reached < segment->first - 1) {
+        const struct timeline_segment *other = timeline_chain_next(timeline, &chain);
+        if (other == NULL)
+            chain.reached = timeline_gap_end(timeline, chain.cluster, chain.reached + 1);
+        else if (other->last < segment->first && backup_date_s(other->time, other->stored_s) > latest_s)
             return true;
-        covered = other->last;
     }
     return false;
 }

@@ -178,6 +178,7 @@ static void the_cluster_is_chosen_or_left_to_the_user(void **state)
         {"unrelated clusters share the location", "a10@1 b900@2 a20@3 b950@4", 15, 0, 0, "ab"},
         {"time: before the restore", UNBUMPED, 0, 5, 'b', "a"},
         {"time: after it", UNBUMPED, 0, 7, 0, "b"},
+        {"time: the clock of the first snapshot was ahead", "a10@1 b1050@9 b1051-1060@6", 0, 7, 0, "b"},
         {"time: before both", "a10@3 b1050@6", 0, 1, 0, "a"},
         {"time: both ran", "a10@1 b900@2 a20@3 b950@4", 0, 3, 0, "ba"},
         {"time: both ran, but long before", "a10@1 b900@2 a20@3 b950@4 c2000@6", 0, 7, 0, "c"},

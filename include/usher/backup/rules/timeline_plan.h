@@ -45,8 +45,8 @@ uint64_t timeline_snapshot_after(const struct timeline *timeline, struct cluster
 /* What the names say about one cluster, gaps included. */
 struct timeline_extent {
     struct cluster_id cluster;
-    uint64_t oldest, newest; /* revisions */
-    uint64_t began, ended;   /* the time of its oldest revision, and the latest of all */
+    uint64_t oldest, newest;  /* revisions */
+    int64_t began_s, ended_s; /* the backup_date_s() of its files; valid if it has any */
     bool has_segments;
 };
 
@@ -56,8 +56,6 @@ bool timeline_next_cluster(const struct timeline *timeline, struct timeline_exte
 /* The same, but only for the clusters that have segments, and in the order in which their first segments ended. */
 bool timeline_next_cluster_by_time(const struct timeline *timeline, struct timeline_extent *extent);
 
-/* The latest backup_date_s() of the cluster's files; 0 = it has none. */
-int64_t timeline_last_write_s(const struct timeline *timeline, struct cluster_id cluster);
 /* Returns false if there are too many clusters. */
 USHER_MUST_CHECK bool timeline_add_to_lineage(const struct timeline *timeline, struct lineage *lineage);
 
@@ -72,6 +70,10 @@ struct timeline_choice timeline_choose_by_revision(const struct timeline *timeli
                                                    struct cluster_id preferred);
 struct timeline_choice timeline_choose_by_time(const struct timeline *timeline, uint64_t time,
                                                struct cluster_id preferred);
+/* A set that is restored from another cluster's backup has two pasts. Returns a cluster besides `chosen` that the
+ * selected history had not left at `time`; 0 = none. */
+struct cluster_id timeline_parallel_past(const struct timeline *timeline, const struct lineage *lineage,
+                                         struct cluster_id chosen, uint64_t time);
 
 /* --- chains of segments --- */
 struct timeline_chain {
