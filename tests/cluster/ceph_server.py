@@ -19,6 +19,7 @@ mon host = v2:{ip}:3300
 public addr = {ip}
 cluster addr = {ip}
 ms bind msgr1 = false
+ms mon client mode = crc
 auth cluster required = none
 auth service required = none
 auth client required = none
