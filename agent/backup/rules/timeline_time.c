@@ -134,11 +134,12 @@ enum tri timeline_is_change_after(const struct timeline *timeline, const struct 
     return was_stored_before(segment, time) && is_ahead_of_store(segment) && !is_store_behind ? TRI_UNKNOWN : TRI_YES;
 }
 
-/* A backlog is read again later, so only the earliest segment of a revision has its time. */
+/* A backlog is read again later, so a segment does not count if the next one overlaps it. */
 static bool is_dated_before_lower_revision(const struct timeline *timeline, const struct timeline_segment *segment)
 {
     int64_t latest_s = backup_time_s(segment->time) + ACCURACY_S;
     struct timeline_chain chain = {.cluster = segment->cluster};
+    const struct timeline_segment *later = NULL;
 
     for (size_t i = 0; i < timeline->snapshot_count; i++) {
         const struct snapshot_name *name = &timeline->snapshots[i].name;
@@ -148,12 +149,13 @@ static bool is_dated_before_lower_revision(const struct timeline *timeline, cons
     }
     while (chain.reached < segment->first - 1) {
         const struct timeline_segment *other = timeline_chain_next(timeline, &chain);
+        if (later != NULL && (other == NULL || other->first > later->last))
+            return true;
+        later = other != NULL && backup_date_s(other->time, other->stored_s) > latest_s ? other : NULL;
         if (other == NULL)
             chain.reached = timeline_gap_end(timeline, chain.cluster, chain.reached + 1);
-        else if (other->last < segment->first && backup_date_s(other->time, other->stored_s) > latest_s)
-            return true;
     }
-    return false;
+    return later != NULL && later->last < segment->first;
 }
 
 bool timeline_may_be_after(const struct timeline *timeline, struct cluster_id cluster, uint64_t revision, uint64_t time)
@@ -166,5 +168,11 @@ bool timeline_may_be_after(const struct timeline *timeline, struct cluster_id cl
             (earliest == NULL || segment->time < earliest->time))
             earliest = segment;
     }
-    return earliest != NULL && !was_stored_before(earliest, time) && is_dated_before_lower_revision(timeline, earliest);
+    if (earliest == NULL || was_stored_before(earliest, time))
+        return false;
+    /* Before the oldest snapshot, retention may have deleted the files that would contradict it. */
+    if (earliest->stored_s > 0 && earliest->stored_s >= backup_time_s(earliest->time) + FOREIGN_SKEW_S &&
+        timeline_snapshot_before(timeline, cluster, time) == 0)
+        return true;
+    return is_dated_before_lower_revision(timeline, earliest);
 }
