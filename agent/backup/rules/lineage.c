@@ -139,14 +139,14 @@ static bool is_or_replaced(const struct lineage *lineage, const struct lineage_c
     return false;
 }
 
-/* True if the data of `cluster` comes from `original`, or from a cluster that `original` has replaced. */
-static bool comes_from(const struct lineage *lineage, const struct lineage_cluster *cluster,
+/* True if the data of `descendant` comes from `original`, or from a cluster that `original` has replaced. */
+static bool comes_from(const struct lineage *lineage, const struct lineage_cluster *descendant,
                        const struct lineage_cluster *original)
 {
-    for (size_t steps = 0; cluster != NULL && steps < lineage->count; steps++) {
-        if (is_or_replaced(lineage, original, cluster))
+    for (size_t steps = 0; descendant != NULL && steps < lineage->count; steps++) {
+        if (is_or_replaced(lineage, original, descendant))
             return true;
-        cluster = cluster->source != NULL ? cluster->source : cluster->replaced;
+        descendant = descendant->source != NULL ? descendant->source : descendant->replaced;
     }
     return false;
 }

@@ -34,15 +34,15 @@ uint64_t timeline_listing_start(uint64_t revision)
 
 uint64_t timeline_snapshot_before(const struct timeline *timeline, struct cluster_id cluster, uint64_t time)
 {
-    const struct snapshot_name *latest = NULL;
+    const struct snapshot_name *found = NULL;
 
     for (size_t i = 0; i < timeline->snapshot_count; i++) {
         const struct snapshot_name *name = &timeline->snapshots[i].name;
         if (is_of(&timeline->snapshots[i], cluster) && name->time < time &&
-            (latest == NULL || name->revision >= latest->revision || snapshot_went_back(latest, name)))
-            latest = name;
+            (found == NULL || name->revision >= found->revision || snapshot_went_back(found, name)))
+            found = name;
     }
-    return latest != NULL ? latest->revision : 0;
+    return found != NULL ? found->revision : 0;
 }
 
 uint64_t timeline_snapshot_after(const struct timeline *timeline, struct cluster_id cluster, uint64_t time,

@@ -110,9 +110,9 @@ static bool refuse_lower_revision(struct store *store, const struct snapshot_nam
     return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
-static bool is_listed_before(const struct lineage_cluster *one, const struct lineage_cluster *other)
+static bool is_listed_before(const struct lineage_cluster *first, const struct lineage_cluster *second)
 {
-    return one->changed_by_s != other->changed_by_s ? one->changed_by_s > other->changed_by_s : one < other;
+    return first->changed_by_s != second->changed_by_s ? first->changed_by_s > second->changed_by_s : first < second;
 }
 
 /* The latest change comes first. `previous` NULL gives the first candidate. */
