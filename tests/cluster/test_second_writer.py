@@ -208,3 +208,19 @@ def test_changes_by_time_are_those_of_the_cluster_that_is_asked(bed, deploy):
         for flags in [since], [since, f"--to-time={next_second():%FT%TZ}"]:
             done = site.exec(site.pods[0], "changes", *flags)
             assert [name for name in sites if name.encode() in done.stdout] == [key], done
+
+
+def test_a_revision_that_a_restore_gave_up_and_that_was_written_again_needs_a_name(bed, deploy):
+    def restore(*flags):
+        return site.kubectl.usher("restore", "--from", site.location, "--yes", *flags)
+    site = start_production(bed, deploy, USHER_RESTORE_BUMP="0")
+    pod, = site.pods
+    for key in "abcdef":
+        put(pod, key)
+    write_and_save(site, site, "given-up")
+    assert restore("--to-revision=2").outcome == COMPLETE
+    wait_until(lambda: snapshots_of(site.folder, pod), "the restored cluster's first snapshot")
+    flag = f"--to-revision={put(pod, 'current')}"
+    assert restore(flag).outcome == (3, "target-ambiguous")
+    assert restore(flag, "--from-cluster", Cluster.of(pod).id).outcome == COMPLETE
+    assert read_keys(pod.client) & {"a", "current"} == {"current"}

@@ -99,11 +99,31 @@ static bool resolve_time(struct backup *backup, struct usher_error *err)
            backup_refuse_clock(backup, goal->revision, err);
 }
 
+/* Without a revision bump, a revision beyond a cluster's backup may also be one that its restore gave up. */
+static struct timeline_choice choose_for_revision(const struct backup *backup)
+{
+    const struct timeline_request *request = &backup->request;
+    const struct lineage_cluster *head = request->store->choice.head;
+    bool is_named = cluster_id_is_known(request->store->reader.named);
+    bool is_preferred = is_named || (request->prefers_own_cluster && backup->result.is_own_history);
+    uint64_t revision = request->target.revision, newest = timeline_extent_of(&backup->timeline, head->id).newest;
+    struct timeline_choice choice =
+        timeline_choose_by_revision(&backup->timeline, revision, is_preferred ? head->id : (struct cluster_id){0});
+
+    if (newest == 0 || newest >= revision || cluster_id_equals(choice.cluster, head->id))
+        return choice;
+    if (!is_named && (!backup->result.is_own_history || request->own_revision < revision))
+        return choice;
+    if (is_preferred || timeline_extent_of(&backup->timeline, choice.cluster).newest < revision)
+        return (struct timeline_choice){.cluster = head->id};
+    choice.rival = head->id;
+    return choice;
+}
+
 static struct timeline_choice choose_cluster(const struct backup *backup, uint64_t first)
 {
     const struct timeline_request *request = &backup->request;
     const struct store *store = request->store;
-    bool is_named = cluster_id_is_known(store->reader.named);
     struct cluster_id latest;
 
     if (backup->is_single)
@@ -112,9 +132,7 @@ static struct timeline_choice choose_cluster(const struct backup *backup, uint64
         return (struct timeline_choice){.cluster = store->reader.own};
     latest = store->choice.latest->id;
     if (request->target.revision > 0)
-        return timeline_choose_by_revision(&backup->timeline, request->target.revision,
-                                           request->prefers_own_cluster && !is_named ? store->reader.own
-                                                                                     : store->reader.named);
+        return choose_for_revision(backup);
     if (request->target.time_ms > 0)
         return timeline_choose_by_time(&backup->timeline, backup->goal.time, latest);
     if (first > 0)
