@@ -58,7 +58,7 @@ def test_a_cluster_that_was_created_from_the_location_continues_it(bed, deploy, 
     assert not log_of(pod, "schedule-failed") and not log_of(pod, "snapshot-shared-location")
 
 
-def test_with_write_only_credentials_a_restore_names_the_snapshot(bed, deploy, s3):  # noqa: F811
+def test_with_write_only_credentials_a_restore_names_the_cluster(bed, deploy, s3):  # noqa: F811
     west, real = lose_a_release(bed, deploy, "s3://backups/etcd", s3.env())
     pod, = west.start().pods
     wait_until(lambda: snapshots_of(pod)["last"], "the empty cluster is backed up")
@@ -67,6 +67,7 @@ def test_with_write_only_credentials_a_restore_names_the_snapshot(bed, deploy, s
     west.start()
     refused = west.kubectl.usher("restore", "--from", "s3://backups/etcd", "--yes")
     assert refused.outcome == (3, "no-snapshot")
-    assert re.search(r"that is (s3://\S+\.db)", refused.output)[1] == real
-    assert west.kubectl.usher("restore", "--from", real, "--yes").outcome == COMPLETE
+    cluster, = re.findall(r"cluster (\w+) saved its last change", refused.output)
+    assert cluster in real and "is empty" in refused.output
+    assert west.kubectl.usher("restore", "--from", "s3://backups/etcd", "--from-cluster", cluster, "--yes").outcome == COMPLETE
     assert "precious" in read_keys(pod.client)

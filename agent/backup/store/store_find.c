@@ -137,8 +137,11 @@ static void list_candidates(const struct lineage *lineage, struct usher_error *e
         usher_error_seen(err, "%scluster %" PRIx64, count > 0 ? "; " : "", one->id.value);
         if (one->parent != NULL)
             usher_error_seen(err, ", restored from %" PRIx64 ",", one->parent->id.value);
-        usher_error_seen(err, " saved its last change, revision %" PRIu64 ", at %s", one->newest,
-                         utc_time_text(one->changed_by_s, UTC_RFC3339, time));
+        if (one->newest == EMPTY_REVISION)
+            usher_error_seen(err, " is empty");
+        else
+            usher_error_seen(err, " saved its last change, revision %" PRIu64 ", at %s", one->newest,
+                             utc_time_text(one->changed_by_s, UTC_RFC3339, time));
     }
     if (one != NULL)
         usher_error_seen(err, "; `etcd-usher snapshot LOCATION --list` shows more clusters");
