@@ -194,6 +194,7 @@ static void judge_finding(struct location_memory *memory, const struct iteration
     if (memory->is_unjudged)
         snprintf(finding->refusal, sizeof finding->refusal,
                  "the backup has revision %" PRIu64 ", and the cluster only %" PRIu64, finding->revision, revision);
+    memory->status.ahead_of = memory->is_unjudged ? iteration->cluster : (struct cluster_id){0};
     memory->is_unjudged = false;
     note_finding(memory, iteration, revision == finding->revision);
 }

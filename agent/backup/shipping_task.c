@@ -122,9 +122,12 @@ static void ask_others(struct shipping_memory *memory, const struct iteration *i
 
 static void check_divergence(struct shipping_memory *memory, const struct iteration *iteration)
 {
+    const struct location_status *location = &iteration_last_status(iteration)->location;
     struct message message;
     uint64_t revision;
 
+    /* An older volume has an older progress too, so only a listing shows what was uploaded. */
+    memory->facts.listed = cluster_id_equals(location->ahead_of, iteration->cluster) ? location->revision : 0;
     if (!shipping_suspects_divergence(&memory->lead, &memory->facts))
         return;
     revision = cluster_view_revision(iteration_poll_all(iteration).view, iteration->cluster);

@@ -89,7 +89,7 @@ def go_back(bed, pod, folder, path, has_snapshot=False):
 @pytest.mark.slow
 @pytest.mark.parametrize("writes, has_snapshot", [(8, False), (2, True)], ids=["overtakes", "stays-below-an-abandoned-snapshot"])
 def test_a_volume_that_went_back_does_not_mix_two_histories(bed, writes, has_snapshot):
-    """The shipper's progress file goes back with the volume, so the agent notices nothing."""
+    """The shipper's progress file goes back with the volume, so the agent notices nothing before it uploads."""
     pod, folder = start(bed)
     shared = put(pod, "shared")
     await_backup([pod], shared)

@@ -154,3 +154,4 @@ def test_damage_that_a_listing_shows_is_reported(bed):
     newest.rename(newest.with_name(newest.name.replace(f"Z-{revision}-", "Z-900-")))
     await_state([pod], "incomplete", 900)
     assert "etcd_usher_backup_restore_blocked 1\n" in pod.probe("/metrics")[1] and log_of(pod, "backup-not-restorable")
+    wait_until(lambda: log_of(pod, "changes-diverged"), "the agent stops its uploads and its retention")

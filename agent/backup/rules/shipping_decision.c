@@ -201,6 +201,7 @@ bool shipping_suspects_divergence(struct shipping_lead *lead, const struct shipp
         return false;
     if (facts->revision >= lead->revision) {
         *lead = (struct shipping_lead){.revision = higher(facts->progress.shipped, facts->progress.restorable)};
+        lead->revision = higher(lead->revision, facts->listed);
         return false;
     }
     return !facts->progress.has_diverged && ++lead->polls >= DIVERGED_POLLS;

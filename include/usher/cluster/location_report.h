@@ -34,6 +34,7 @@ struct location_status {
     int64_t lost_snapshot_at_s;           /* a new snapshot is due while the last one has this time; 0 = none is */
     char problem[LOCATION_PROBLEM_BYTES]; /* why a restore would fail, or the last listing did; "" = neither */
     int64_t oldest_s, newest_s;           /* the restorable period, in Unix time; 0 = unknown */
+    struct cluster_id ahead_of;           /* the cluster, if it stayed below `revision`; else 0 */
     bool is_recovery_blocked;             /* --restore-from would ask for a cluster, or take another one */
 };
 

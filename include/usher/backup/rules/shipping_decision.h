@@ -60,6 +60,7 @@ struct shipping_facts {
     struct shipper_facts shipper;
     const struct shipping_others *others;
     int64_t vacant_ms; /* for how long no sidecar has been shipping */
+    uint64_t listed;   /* a revision that a listing has found in the location; 0 = none */
 };
 
 enum shipping_action {
