@@ -31,7 +31,14 @@ def test_only_the_agent_mounts_the_private_key_and_it_is_optional(kubernetes, ag
     assert all(charts.env_of(containers[name])["USHER_DECRYPTION_KEY"] == f"{mounts[name]['mountPath']}/key" for name in agents)
 
 
+@pytest.mark.parametrize("kubernetes, agents", [(NATIVE, {"usher"}), (PLAIN, {"usher", "usher-init"})])
+def test_the_cluster_to_restore_is_a_flag_of_the_agent(kubernetes, agents):
+    pod = charts.pod_of(charts.objects("--set", "restore.from=s3://backups/etcd,restore.fromCluster=cdf818194e3a8c32", kubernetes=kubernetes))
+    assert {name for name, container in charts.containers_of(pod).items() if "--from-cluster=cdf818194e3a8c32" in container.get("args", [])} == agents
+
+
 @pytest.mark.parametrize("values, expected", [
+    ("restore.fromCluster=a1", "needs restore.from"),
     ("snapshots.changes=10s,snapshots.every=off", "needs scheduled snapshots"),
     ("snapshots.changes=10sec", "from 1s to 1h"), ("snapshots.changes=0s", "from 1s to 1h"), ("snapshots.changes=61m", "from 1s to 1h"),
     (f"snapshots.recipients={{{RECIPIENTS},{PRIVATE_KEY}}}", "entry 3 is a private key"),
