@@ -129,7 +129,7 @@ def test_every_template_that_the_readme_names_is_there_and_the_other_way_round()
         table = [line for line in source if line.startswith("| `")]
     named = {word.strip("`,").split(".")[1] for line in table for word in line.split("|")[1].split()}
     inner = {"settings", "defaults", "check", "isNative", "image", "setRecordName", "labels", "podEnv", "env", "volumeMounts", "containerBasics",
-             "sidecarBody", "roleName", "chartSettings", "repository", "installsByHook", "requiredFlags", "duration"}
+             "sidecarBody", "roleName", "chartSettings", "repository", "installsByHook", "requiredFlags", "restoreFlags", "duration"}
     assert named and named == defined - inner
 
 
