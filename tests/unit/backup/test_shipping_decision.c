@@ -224,6 +224,19 @@ static void the_lag_is_never_understated(void **state)
     assert_int_equal(shipping_lag_update(&lag, &facts, INT32_MAX), -1);
 }
 
+static void a_listed_revision_shows_a_divergence(void **state)
+{
+    const struct shipping_facts older = {.revision = 3, .listed = 33};
+    struct shipping_lead lead = {0};
+
+    (void)state;
+    for (int i = 0; i < 3; i++)
+        assert_false(shipping_suspects_divergence(&lead, &older));
+    assert_true(shipping_suspects_divergence(&lead, &older));
+    assert_true(shipping_has_diverged(&lead, 32));
+    assert_false(shipping_has_diverged(&lead, 33));
+}
+
 static void divergence_needs_three_polls_and_a_known_revision(void **state)
 {
     struct shipping_lead lead = {0};
@@ -261,6 +274,7 @@ int main(void)
         cmocka_unit_test_setup(a_time_is_measured_only_after_a_recent_read_below_its_revision, set_up),
         cmocka_unit_test_setup(enabling_authentication_needs_a_snapshot, set_up),
         cmocka_unit_test_setup(unscheduled_snapshots_are_rate_limited, set_up),
+        cmocka_unit_test_setup(a_listed_revision_shows_a_divergence, set_up),
         cmocka_unit_test_setup(divergence_needs_three_polls_and_a_known_revision, set_up),
         cmocka_unit_test_setup(the_lag_is_never_understated, set_up),
     };
