@@ -215,7 +215,7 @@ LAUNCHER_CFLAGS := -std=c17 -Os -D_GNU_SOURCE -Iinclude $(WARNINGS) $(if $(filte
 	-fstack-protector-strong -fno-delete-null-pointer-checks -fno-strict-overflow -fno-strict-aliasing -fno-asynchronous-unwind-tables \
 	-ffunction-sections -fdata-sections
 LAUNCHER_LDFLAGS := -static -s -Wl,--gc-sections,--build-id=none -Wl,-z,relro,-z,now,-z,noexecstack
-$(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) include/usher/launcher/trial_protocol.h include/usher/launcher/control_protocol.h include/usher/cluster/version.h include/usher/etcd_releases.h include/usher/cluster/etcd_flags.h include/usher/cluster/duration.h include/usher/net/url.h include/usher/net/proxy.h $(BUILD)/flags
+$(BUILD)/etcd-usher-exec: $(LAUNCHER_SOURCES) $(wildcard agent/launcher/*.h) $(wildcard include/usher/launcher/*.h) include/usher/cluster/version.h include/usher/etcd_releases.h include/usher/cluster/etcd_flags.h include/usher/cluster/duration.h include/usher/net/url.h include/usher/net/proxy.h $(BUILD)/flags
 	$(call say,LD,'$@ (static)')
 	$(Q)$(LAUNCHER_CC) $(LAUNCHER_CFLAGS) $(LAUNCHER_SOURCES) $(LAUNCHER_LDFLAGS) -o $@
 

@@ -331,6 +331,19 @@ const struct command command_table[] = {
                     "directory has started, as its postStart hook must.",
      .usage = "[--wait] DIR",
      .examples = "etcd-usher install /usher"},
+    {.name = "test-restore",
+     .run = command_admin,
+     .admin = &admin_test_restore_ops,
+     .group = internal,
+     .summary = "restore the backup into a temporary etcd, and compare it with the cluster",
+     .description = "Read the backup in --snapshot-to as a recovery would, start a temporary etcd on it, and compare "
+                    "its keys with those of the live cluster at the same revision. Neither the backup nor the cluster "
+                    "is changed. It needs an empty data directory, and a new plan directory that it shares with "
+                    "`etcd-usher-exec test-restore`. The chart runs both as a CronJob.",
+     .usage = "[FLAGS]",
+     .examples = "etcd-usher test-restore --snapshot-to=s3://backups/prod --name=test --peer-url=http://localhost:2380",
+     .settings = SETTINGS_FOR_TEST_RESTORE,
+     .flags = "snapshot-to decryption-key data-dir plan-dir output"},
     {.name = "secrets",
      .run = command_secrets,
      .group = internal,

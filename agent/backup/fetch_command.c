@@ -88,6 +88,8 @@ static bool fetch(const struct settings *settings, struct store *store, struct u
         (!settings->is_scheduled || save_origin(path, &result, err)) &&
         (rename(unfinished, path) == 0 || usher_error_errno(err, errno, "cannot rename %s", unfinished))) {
         print_outcome(&result, users);
+        (void)json_print_line(stdout, json_pack("{so sI}", "cluster", json_id_or_null(result.cluster.value), "revision",
+                                                (json_int_t)result.revision));
         return true;
     }
     (void)unlink(unfinished);

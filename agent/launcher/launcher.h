@@ -130,6 +130,9 @@ void run_trial_before_init(char **argv);
 /* Restores the plan's trial snapshot beside the member's data, and serves it in isolation until the plan changes.
  * Reports in RESTORE_TRIAL_FILE. Returns at once if the plan's trial already has a final result. */
 void run_restore_trial(const struct launch_plan *plan, char **argv, const volatile sig_atomic_t *stop_signal);
+/* Runs only that trial, for `etcd-usher test-restore`, and deletes its data once that command has exited. Returns the
+ * exit code, which says nothing about the test's result. */
+int run_restore_test(char **argv, const volatile sig_atomic_t *stop_signal);
 
 /* Sends "leave evaluate exec-hook" to the sidecar, and prints its progress and verdict. Waits at most for
  * USHER_LEAVE_TIMEOUT (such as 25s, 500ms, 1m) plus 2 s, else one hour. Returns its exit code; -1 = no response.

@@ -2,6 +2,7 @@
  * etcd-usher-exec leave: sends the leave request to the sidecar (for exec hooks).
  * etcd-usher-exec ask-version ETCD: saves ETCD's version, and whether it can start, for init, which runs before etcd
  * (for systemd units).
+ * etcd-usher-exec test-restore ETCD FLAGS...: runs the temporary etcd of `etcd-usher test-restore`.
  * etcd-usher-exec --help: also the source of the man page.
  *
  * Exit code: etcd's own; 2 usage; 3 refused; 128+signal if stopped while waiting. */
@@ -21,7 +22,8 @@ static struct launch_plan plan; /* static because it is too large for a small st
 static const char help[] =
     "usage: etcd-usher-exec [--leave-first] -- ETCD FLAGS...\n"
     "       etcd-usher-exec leave\n"
-    "       etcd-usher-exec ask-version ETCD [FLAGS...]\n\n"
+    "       etcd-usher-exec ask-version ETCD [FLAGS...]\n"
+    "       etcd-usher-exec test-restore ETCD FLAGS...\n\n"
     "The launcher waits for the start plan that the agent writes, then runs ETCD with the flags and\n"
     "environment variables that the plan requires. It needs no libraries and no shell, so it runs in\n"
     "any image.\n\n"
@@ -30,6 +32,7 @@ static const char help[] =
     "                    result (for a preStop hook)\n"
     "  ask-version ETCD  save the output of `ETCD --version` for `etcd-usher init` and, if there is no\n"
     "                    data yet, test whether ETCD can start (for systemd units)\n"
+    "  test-restore      run ETCD only on loopback, for `etcd-usher test-restore`, and exit with that\n"
     "  version           print the version\n\n"
     "flags:\n"
     "  --leave-first  remain etcd's parent process; on SIGTERM, run `leave` and then stop etcd\n"
@@ -246,6 +249,10 @@ int main(int argc, char *argv[])
         print_message(argv[2], " did not report its version, or the plan directory is not writable; ",
                       "set --etcd-version for the agent instead", END);
         return EXIT_FAILED;
+    }
+    if (argc >= 3 && strcmp(argv[1], "test-restore") == 0) {
+        catch_signals(true);
+        return run_restore_test(argv + 2, &stop_signal);
     }
     if (argc == 2 && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "--version") == 0)) {
         print_message("0.2.0", END);

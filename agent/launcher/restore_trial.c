@@ -3,15 +3,17 @@
  * data. */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "trial.h"
+#include "usher/launcher/presence.h"
 #include "usher/launcher/trial_protocol.h"
 
-enum { REPORT_BYTES = 2 * LOG_LINE_BYTES, URL_TEXT_BYTES = 64, NO_TOOL = 127 };
+enum { REPORT_BYTES = 2 * LOG_LINE_BYTES, URL_TEXT_BYTES = 64, NO_TOOL = 127, POLL_MS = 50 };
 
 struct trial {
     const struct launch_plan *plan;
@@ -20,7 +22,8 @@ struct trial {
     const volatile sig_atomic_t *stop_signal;
     struct trial_place place;
     struct exit_log capture;
-    bool has_result; /* a final one, which stays after the trial */
+    const char *test_file; /* PRESENCE_OF_TEST, if this is a restore test; else NULL */
+    bool has_result;       /* a final one, which stays after the trial */
 };
 
 static void report(const struct trial *trial, const char *state, const char *detail, const char *log_line)
@@ -59,6 +62,8 @@ static bool is_wanted(const struct trial *trial)
 {
     static struct launch_plan latest;
 
+    if (trial->test_file != NULL && presence_read(trial->test_file) == PRESENCE_ENDED)
+        return false;
     return *trial->stop_signal == 0 && (!plan_file_read(&latest) || (latest.trial_snapshot[0] != '\0' &&
                                                                      strcmp(latest.token, trial->plan->token) == 0));
 }
@@ -193,4 +198,47 @@ void run_restore_trial(const struct launch_plan *plan, char **argv, const volati
     run(&trial);
     if (!trial.has_result)
         (void)remove_in_plan_directory(RESTORE_TRIAL_FILE);
+}
+
+/* --- The restore test --- */
+/* Returns false if the test has ended, or has never begun. */
+static bool await_test_plan(const struct trial *trial, struct launch_plan *out)
+{
+    long long until_ms = now_ms() + PRESENCE_WAIT_MS;
+
+    while (*trial->stop_signal == 0) {
+        enum presence test = presence_read(trial->test_file);
+        if (test == PRESENCE_ENDED || (test == PRESENCE_UNKNOWN && now_ms() >= until_ms))
+            return false;
+        if (test == PRESENCE_RUNS && plan_file_read(out) && out->trial_snapshot[0] != '\0')
+            return true;
+        poll(NULL, 0, POLL_MS);
+    }
+    return false;
+}
+
+int run_restore_test(char **argv, const volatile sig_atomic_t *stop_signal)
+{
+    static char own_file[PATH_TEXT_BYTES], test_file[PATH_TEXT_BYTES];
+    static struct launch_plan plan;
+    static struct trial trial;
+
+    trial = (struct trial){
+        .plan = &plan, .argv = argv, .program = program_of(argv), .stop_signal = stop_signal, .test_file = test_file};
+    if (!path_in_plan_directory(PRESENCE_OF_LAUNCHER, own_file) ||
+        !path_in_plan_directory(PRESENCE_OF_TEST, test_file) || !presence_announce(own_file)) {
+        print_message("a restore test needs a new, writable plan directory: ", plan_directory(), ": ", strerror(errno),
+                      END);
+        return EXIT_FAILED;
+    }
+    if (await_test_plan(&trial, &plan))
+        run(&trial);
+    if (trial.place.wal_dir != NULL) {
+        remove_tree(trial.place.data_dir);
+        remove_tree(trial.place.wal_dir);
+    }
+    if (presence_read(test_file) != PRESENCE_UNKNOWN)
+        return EXIT_DONE;
+    print_message("no `etcd-usher test-restore` has begun with the plan directory ", plan_directory(), END);
+    return EXIT_FAILED;
 }

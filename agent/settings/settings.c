@@ -42,6 +42,7 @@ static const struct {
     [SETTINGS_FOR_FETCH] = {FOR_FETCH, 2, " LOCATION FILE|CLUSTER_IDS"},
     [SETTINGS_FOR_VOLUME_JOB] = {FOR_VOLUME_JOB, 3, " LOCATION CLUSTER_ID [REVISION]"},
     [SETTINGS_FOR_APPLY_USERS] = {FOR_READER | FOR_APPLY_USERS, 0, ""},
+    [SETTINGS_FOR_TEST_RESTORE] = {FOR_READER | FOR_TEST_RESTORE, 0, ""},
 };
 
 bool setting_is_for(enum settings_command command, const struct setting *setting)

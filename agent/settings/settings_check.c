@@ -142,6 +142,16 @@ static void check_secrets(const struct secrets_settings *secrets, struct usher_e
         settings_problem(problems, "certificates need --ca-secret, --hosts, and --server-secret or --peer-secret");
 }
 
+static void check_restore_test(const struct settings *settings, const struct settings_given *given,
+                               struct usher_error *problems)
+{
+    check_name(settings, problems);
+    if (!given->peer_url)
+        settings_problem(problems, "--peer-url is missing: that of the temporary etcd, such as http://localhost:2380");
+    if (settings->snapshot_to[0] == '\0')
+        settings_problem(problems, "--snapshot-to is missing: the backup location to test");
+}
+
 void settings_check(enum settings_command command, const struct settings *settings, const struct settings_given *given,
                     struct usher_error *problems)
 {
@@ -176,6 +186,8 @@ void settings_check(enum settings_command command, const struct settings *settin
         check_record(settings, problems);
     if (command == SETTINGS_FOR_RESTORE)
         check_restore(settings, problems);
+    if (command == SETTINGS_FOR_TEST_RESTORE)
+        check_restore_test(settings, given, problems);
     if (!is_init && command != SETTINGS_FOR_SIDECAR)
         return;
     check_name(settings, problems);

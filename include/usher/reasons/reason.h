@@ -39,6 +39,7 @@
 #include "usher/reasons/reason_report.h"
 #include "usher/reasons/reason_restart.h"
 #include "usher/reasons/reason_restore.h"
+#include "usher/reasons/reason_restore_test.h"
 #include "usher/reasons/reason_retired.h"
 #include "usher/reasons/reason_schedule.h"
 #include "usher/reasons/reason_shipping.h"
@@ -82,6 +83,7 @@ enum { REASON_SENTENCE_BYTES = 90 };
     USHER_REASONS_UNDELETE(X)                                                                                          \
     USHER_REASONS_TIMELINE(X)                                                                                          \
     USHER_REASONS_SHIPPING(X)                                                                                          \
+    USHER_REASONS_RESTORE_TEST(X)                                                                                      \
     X(700, CALL_AMBIGUOUS, "call-ambiguous", "I8",                                                                     \
       "the outcome of a membership change is unknown: reading the member list again", NO_REMEDY)
 

@@ -207,6 +207,7 @@ enum settings_command {
     SETTINGS_FOR_VOLUME_JOB,
     SETTINGS_FOR_APPLY_USERS,
     SETTINGS_FOR_ENABLE_AUTH,
+    SETTINGS_FOR_TEST_RESTORE,
 };
 
 /* Reads the settings of `command` from argv, which starts with the subcommand's name, and from `environment`, a

@@ -1,0 +1,223 @@
+"""`etcd-usher test-restore` beside its launcher, as in the chart's CronJob: it passes only if the backup restores the live cluster's keys."""
+import hashlib
+import json
+import os
+import re
+import signal
+import subprocess
+import tempfile
+from pathlib import Path
+
+import pytest
+from bed import call
+from bed.bed import LAUNCHER, USHER
+from bed.process import Process, wait_until
+from bed.restore import put
+from history_workload import Workload, b64, compact_after_a_put, state_at
+from s3_server import KEY
+from test_backup_histories import take_snapshot
+from test_continuous_backup import LIMIT_S, SETTINGS, await_backup, s3, secure_pods, start  # noqa: F401
+from test_encryption import new_key
+
+CLIENT_FLAGS = ("endpoints", "local-endpoint", "cacert", "cert", "key", "user", "password-file")
+MEMORY_LIMIT = ("prlimit", f"--rss={64 << 20}")
+
+
+class RestoreTest:
+    """The two containers of the test's pod. They have the settings of `member`, and an address of their own."""
+
+    def __init__(self, member, *flags, env=None, etcd_flags=(), wrap=()):
+        self.folder = Path(tempfile.mkdtemp(dir=member.bed.folder))
+        self.data, self.plan, self.ip = self.folder / "data", self.folder / "plan", member.bed.address(230)
+        self.data.mkdir()
+        self.plan.mkdir()
+        variables = {**member.env_extra, **(env or {}), "USHER_PLAN_DIR": str(self.plan)}
+        listeners = [f"--listen-peer-urls=http://{self.ip}:2380", f"--listen-client-urls=http://{self.ip}:2379", f"--advertise-client-urls=http://{self.ip}:2379"]
+        inherited = [re.sub(rf"{re.escape(member.ip)}:", f"{self.ip}:", flag) for flag in member.etcd_flags]
+        self.launcher = Process([LAUNCHER, "test-restore", member.bed.etcd_of(member.version), *listeners, *inherited, *etcd_flags],
+                                self.folder / "etcd.log", variables)
+        client = [flag for flag in member.common() if flag[2:].split("=")[0] in CLIENT_FLAGS]
+        self.agent = Process([*wrap, USHER, "test-restore", "--name=test", "--peer-url=http://localhost:2380", f"--data-dir={self.data}", "--output=json",
+                              *client, *flags], self.folder / "test.log", variables)
+
+    def result(self):
+        """Whatever the result, both containers exit, and no copy of the data remains."""
+        code = self.agent.wait(LIMIT_S)
+        print(self.agent.tail(), self.launcher.tail())
+        result = json.loads(re.search(r'^\{.*"ok":.*', self.agent.log.read_text(), re.M)[0])
+        assert result["ok"] == (code == 0)
+        assert self.launcher.wait(30) == 0 and not list(self.data.iterdir())
+        return result
+
+    def pause_while_etcd_serves(self):
+        wait_until((self.plan / "launch").exists, self.agent.tail, LIMIT_S, every=0.01)
+        self.agent.signal(signal.SIGSTOP)
+        wait_until((self.plan / "etcd-restore-trial").exists, self.launcher.tail, LIMIT_S)
+
+
+def assert_fails(test, reason, cause=""):
+    result = test.result()
+    assert not result["ok"] and result["reason"] == f"restore-test-{reason}" and cause in result["message"], result
+
+
+@pytest.fixture
+def folder(bed):
+    (bed.folder / "backups").mkdir()
+    return bed.folder / "backups"
+
+
+def start_member(bed, folder, settings=None, name="west", etcd_flags=()):
+    """Without settings, its agent saves no backup."""
+    pod, = bed.set(1, name)
+    pod.etcd_flags += etcd_flags
+    location = {"USHER_SNAPSHOT_TO": f"file:{folder}"}
+    pod.env_extra |= settings | location if settings else {}
+    pod.start_and_wait()
+    pod.env_extra |= location
+    return pod
+
+
+def stop_after_segments(pod, folder):
+    """Returns the segments. The agent is stopped, because it would replace a missing file."""
+    for _ in range(4):
+        await_backup([pod])
+    pod.sidecar.kill()
+    return sorted(folder.glob("changes-*/*"))
+
+
+@pytest.mark.every_version
+def test_it_passes_with_tls_users_and_a_second_key_and_writes_nothing(bed, s3):  # noqa: F811
+    main, second, wrong = (new_key(bed.folder, name) for name in ("main", "second", "wrong"))
+    pod, = secure_pods(bed, s3, 1)
+    pod.env_extra["USHER_SNAPSHOT_RECIPIENTS"] = f"{main.public},{second.public}"
+    start(bed, [pod])
+    await_backup([pod], Workload(pod.client, seed=1).run(60))
+    pod.sidecar.kill()
+    live, objects = state_at(pod.client), dict(s3.objects["backups"])
+
+    result = RestoreTest(pod, f"--decryption-key={second.file}", env=s3.env(KEY)).result()
+    assert (result["reason"], result["revision"], result["compared_keys"]) == ("restore-test-passed", live.revision, len(live.keys))
+    assert state_at(pod.client) == live and s3.objects["backups"] == objects
+
+    assert_fails(RestoreTest(pod, f"--decryption-key={wrong.file}", env=s3.env(KEY)), "unreadable", "another key")
+    assert_fails(RestoreTest(pod, f"--decryption-key={second.file}"), "unreadable", "AccessDenied")
+
+
+@pytest.mark.slow
+@pytest.mark.every_version
+def test_later_writes_and_expired_leases_are_no_difference_and_no_client_can_connect(bed, folder):
+    pod = start_member(bed, folder)
+    workload = Workload(pod.client, seed=2)
+    workload.run(40)
+    lease = call(pod.client, "/v3/lease/grant", {"TTL": 4})["ID"]
+    revision = int(call(pod.client, "/v3/kv/put", {"key": b64(b"lock"), "lease": lease})["header"]["revision"])
+    take_snapshot(pod, folder)
+    workload.run(40)
+
+    test = RestoreTest(pod)
+    test.pause_while_etcd_serves()
+    address = re.search(r"http://(\S+)", (test.plan / "etcd-restore-trial").read_text())[1]
+    etcd = Path(f"/proc/{test.launcher.popen.pid}/task/{test.launcher.popen.pid}/children").read_text().strip()
+    listeners = [line.split()[3] for line in subprocess.check_output(["ss", "-Hltnp"], text=True, timeout=30).splitlines() if f"pid={etcd}," in line]
+    assert address in listeners and all(listener.startswith("127.0.0.") for listener in listeners)
+    wait_until(lambda: b"lock" not in state_at(address).keys, "the lease expires in the temporary etcd", every=0.5)
+    test.agent.signal(signal.SIGCONT)
+    result = test.result()
+    assert result["reason"] == "restore-test-passed" and result["revision"] >= revision
+    assert result["keys"] == len(state_at(pod.client, result["revision"]).keys)
+
+
+@pytest.mark.slow
+def test_an_empty_cluster_and_a_compacted_revision(bed, folder):
+    pod = start_member(bed, folder)
+    assert_fails(RestoreTest(pod), "unreadable")
+    take_snapshot(pod, folder)
+    assert RestoreTest(pod).result()["keys"] == 0
+
+    for key in ("kept", "changed", "also kept"):
+        put(pod, key)
+    take_snapshot(pod, folder)
+    put(pod, "changed")
+    compact_after_a_put(pod.client)
+    result = RestoreTest(pod).result()
+    assert (result["reason"], result["compared_keys"], result["keys"]) == ("restore-test-partly-compared", 2, 3)
+
+
+@pytest.mark.one_version
+def test_a_damaged_snapshot_fails_even_with_a_correct_checksum(bed, folder):
+    pod = start_member(bed, folder)
+    revision = call(pod.client, "/v3/kv/put", {"key": b64(b"account"), "value": b64(b"balance=100")})["header"]["revision"]
+    file = take_snapshot(pod, folder)
+    damaged = file.read_bytes().replace(b"balance=100", b"balance=900")
+    file.write_bytes(damaged)
+    assert_fails(RestoreTest(pod), "unreadable", file.name)
+
+    file.write_bytes(damaged[:-32] + hashlib.sha256(damaged[:-32]).digest())  # as from a member with a faulty disk
+    assert subprocess.run([USHER, "snapshot", f"file:{folder}", "--check"], timeout=60, check=False).returncode == 0
+    assert_fails(RestoreTest(pod), "differs", f"revision {revision} ")
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+@pytest.mark.parametrize("index, reason, cause", [(-2, "unreadable", "gap"), (-1, "behind", "when the test began")])
+def test_a_missing_segment_fails(bed, folder, index, reason, cause):
+    pod = start_member(bed, folder, SETTINGS)
+    stop_after_segments(pod, folder)[index].unlink()
+    assert_fails(RestoreTest(pod), reason, cause)
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+@pytest.mark.parametrize("size, fits", [(15_000_000, True), (30_000_000, False)])
+def test_it_has_the_memory_limit_of_a_recovery(bed, folder, size, fits):
+    pod = start_member(bed, folder, SETTINGS, etcd_flags=[f"--max-request-bytes={64 << 20}"])
+    await_backup([pod])
+    call(pod.client, "/v3/kv/put", {"key": b64(b"large"), "value": b64(os.urandom(size))}, 120)
+    stop_after_segments(pod, folder)
+    assert subprocess.run([*MEMORY_LIMIT, USHER, "snapshot", f"file:{folder}", "--check"], timeout=120, check=False).returncode == 0
+    test = RestoreTest(pod, wrap=MEMORY_LIMIT)
+    if fits:
+        assert test.result()["ok"]
+    else:
+        assert_fails(test, "unreadable", "of memory")
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_it_fails_if_a_recovery_would_take_another_cluster_or_ask_or_not_start(bed, folder):
+    pod, stranger = start_member(bed, folder), start_member(bed, folder, name="east")
+    for member in (pod, stranger):
+        put(member, "same")
+    theirs = take_snapshot(stranger, folder)
+    assert_fails(RestoreTest(pod), "other-cluster")
+    take_snapshot(pod, folder)
+    assert_fails(RestoreTest(pod), "unreadable", theirs.stem.split("-")[-1])
+    theirs.unlink()
+    assert_fails(RestoreTest(pod, etcd_flags=["--quota-backend-bytes=4096"]), "etcd-failed", "quota")
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_each_container_exits_when_the_other_is_killed(bed, folder):
+    pod = start_member(bed, folder)
+    take_snapshot(pod, folder)
+    test = RestoreTest(pod)
+    test.pause_while_etcd_serves()
+    test.agent.kill()
+    assert test.launcher.wait(30) == 0
+
+    test = RestoreTest(pod)
+    wait_until((test.plan / "launch").exists, test.agent.tail, every=0.01)
+    test.launcher.kill()
+    assert test.agent.wait(LIMIT_S) == 1 and "restore-test-etcd-failed" in test.agent.tail()
+
+
+@pytest.mark.one_version
+def test_it_refuses_the_directories_of_a_member(bed, folder):
+    pod = start_member(bed, folder)
+    plan = pod.launch()
+    for data, plan_dir in ((pod.data, folder), (folder, pod.plan)):
+        done = subprocess.run([USHER, "test-restore", f"--peer-url={pod.peer}", f"--data-dir={data}", f"--plan-dir={plan_dir}"], env=pod.env(),
+                              capture_output=True, text=True, timeout=30, check=False)
+        assert done.returncode == 3 and "kubectl create job" in done.stderr
+    assert pod.launch() == plan and not list(folder.iterdir())
