@@ -558,6 +558,25 @@ snapshots:
     # Secret with the S3 server's CA certificate, if that is not a public CA. Its key is that of `tls.caFile`: ca.crt
     caSecret: ""
 
+restoreTest:
+  # Add a CronJob that restores the backup into a temporary etcd, and compares that with the live cluster (docs/restore-test.md). Ignored
+  # while `snapshots.every` is off
+  enabled: false
+  # Its cron schedule
+  schedule: "43 5 * * *"
+  # For encrypted backups: a Secret with an age private key in `key`. Use that of a second recipient, so that the main key stays outside
+  decryptionKeySecret: ""
+  # Time limit of one test
+  timeout: 4h
+  # An alert fires if no test has passed for this long. It must exceed the schedule's interval
+  alertAfter: 30h
+  # Source of its temporary volume, such as {ephemeral: ...}, which needs three times the database's size, plus 256 MB. Empty: an emptyDir
+  volume: {}
+  # Labels of its pod, which does not get `podLabels`
+  podLabels: {}
+  # Annotations of its pod, which does not get `podAnnotations`
+  podAnnotations: {}
+
 networkPolicy:
   # Create a NetworkPolicy that admits the pods of this StatefulSet and the sources below
   enabled: false

@@ -59,14 +59,14 @@ def value_at(minute, samples, series):
     return f"{samples[series] + (60 * minute if series.startswith(SNAPSHOT_TIME) else 0):.3f}"
 
 
-def fired(timeline):
+def fired(timeline, other_rules=None):
     """The alerts that fire at any time. `timeline` has one scrape for each minute."""
     inputs = [{"series": series, "values": " ".join(value_at(minute, samples, series) for minute, samples in enumerate(timeline))}
               for series in set().union(*timeline)]
     query = {"expr": 'group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[1d]))', "eval_time": f"{len(timeline) - 1}m", "exp_samples": []}
     with tempfile.TemporaryDirectory() as folder:
         test = {"interval": "1m", "input_series": inputs, "promql_expr_test": [query]}
-        Path(folder, "rules.json").write_text(json.dumps(rules()))
+        Path(folder, "rules.json").write_text(json.dumps(other_rules or rules()))
         Path(folder, "test.json").write_text(json.dumps({"rule_files": ["rules.json"], "tests": [test]}))
         done = charts.run("promtool", "test", "rules", f"{folder}/test.json")
     alerts = set(re.findall(r'alertname="(\w+)"', done.stdout + done.stderr))  # promtool prints the samples that it did not expect

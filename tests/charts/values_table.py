@@ -23,7 +23,7 @@ TASKS = {
     "Images": ("image", "imagePullSecrets", "usher.image", "usher.etcdVersion"),
     "Storage": ("persistence",),
     "Compaction and defragmentation": ("autoCompaction", "quotaBackendBytes", "usher.defragAt", "usher.shrinkAt"),
-    "Backup and restore": ("snapshots", "restore"),
+    "Backup and restore": ("snapshots", "restore", "restoreTest"),
     "Certificates": ("tls",),
     "Authentication": ("auth", "etcdctlEnv"),
     "Monitoring and logs": ("metrics", "usher.logFormat", "usher.logLevel", "test"),

@@ -71,7 +71,8 @@ def test_production_checklist(town, namespace, env, s3_url, tmp_path):  # noqa: 
     words = {"YOUR": REGISTRY, "LOCATION": "s3://backups/checklist", "ENDPOINT": s3_url, "CREDENTIALS": "s3.env"}
     walk = guides.Walk(CHECKLIST, tmp_path, env, words)
     walk.run("Create the backup key")
-    walk = guides.Walk(CHECKLIST, tmp_path, env, {**words, "PUBLIC_KEY": re.search(r"age1\w+", walk.said)[0]})
+    main_key, test_key = re.findall(r"age1\w+", walk.said)
+    walk = guides.Walk(CHECKLIST, tmp_path, env, {**words, "PUBLIC_KEY": main_key, "TEST_KEY": test_key})
     values = tmp_path / "production.yaml"
     values.write_text(values.read_text().replace("separateNodes: required", "separateNodes: preferred"))  # the lab has one node
     release = Release(town, namespace, plain=True)
@@ -88,6 +89,8 @@ def test_production_checklist(town, namespace, env, s3_url, tmp_path):  # noqa: 
     revision = json.loads(etcdctl("put", "/shop/first", "kept", "-w", "json"))["header"]["revision"]
     town.wait(lambda: f"restorable up to revision {revision}" in walk.shell("kubectl usher status").stdout, "the write is uploaded", 120, 2)
     assert ".db.gz.age" in walk.run("Verify / The backup")
+    walk.run("Verify / The restore test")
+    assert "1 of its 1 keys" in release.kubectl("logs", "job/etcd-first-test")
 
     agent, = (found for found in release.pods()["etcd-0"]["spec"]["initContainers"] if found["name"] == "usher")
     assert {"name": "USHER_SNAPSHOT_KEEP_FOR", "value": f"{30 * 24 * 3600}s"} in agent["env"]

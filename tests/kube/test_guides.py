@@ -150,7 +150,8 @@ def test_looking_and_alerts(follow):
     rule = release.lab.get("prometheusrule", "etcd", "-n", release.namespace)
     alerts = [rule["alert"] for group in rule["spec"]["groups"] for rule in group["rules"]]
     documented = re.findall(r"^### (Etcd\w+)$", walk.guide.text, re.M)
-    documented.remove("EtcdContinuousBackupBehind")  # the chart has it only with snapshots.changes
+    for optional in ("EtcdContinuousBackupBehind", "EtcdRestoreTestFailed", "EtcdRestoreTestMissing"):  # each comes with its feature
+        documented.remove(optional)
     assert alerts == documented
     assert "3 voters, 3 healthy" in walk.run("EtcdUnavailable")
     assert "podmonitor" in walk.run("EtcdUsherMetricsAbsent")

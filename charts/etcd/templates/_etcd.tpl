@@ -202,6 +202,7 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- $problems = append $problems (printf "join.endpoints: %q is not http(s)://HOST:PORT, HOST:PORT, dns:NAME:PORT or srv:DOMAIN" .) }}
 {{- end }}
 {{- end }}
+{{- $problems = concat $problems (include "etcd.restoreTestProblems" . | fromYamlArray) }}
 {{- $to := $v.snapshots.to }}
 {{- $every := include "etcd-usher.duration" $v.snapshots.every }}
 {{- if not (regexMatch "^(|off|[0-9]+(s|m|h))$" $every) }}

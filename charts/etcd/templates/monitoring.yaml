@@ -178,6 +178,30 @@ spec:
             summary: 'The continuous backup of {{ .Release.Namespace }}/{{ include "etcd.fullname" . }} lacks the writes of the last {{ "{{ $value | humanizeDuration }}" }}. `etcd-usher status` in each pod shows the cause, and the last revision that can be restored.'
             runbook_url: {{ include "etcd.runbookUrl" (list . "EtcdContinuousBackupBehind") }}
         {{- end }}
+        {{- with include "etcd.restoreTest" . | fromYaml }}
+        {{- $jobs := printf "on (namespace, job_name) kube_job_owner{namespace=%q,owner_kind=\"CronJob\",owner_name=%q}" $.Release.Namespace .name }}
+        {{- $cronJob := printf "namespace=%q,cronjob=%q" $.Release.Namespace .name }}
+        # These two need kube-state-metrics. Without it, the second one fires.
+        - alert: EtcdRestoreTestFailed
+          expr: >-
+            max(kube_job_created and on (namespace, job_name) kube_job_failed{condition="true"} == 1 and {{ $jobs }})
+            >= (max(kube_job_created and on (namespace, job_name) kube_job_complete{condition="true"} == 1 and {{ $jobs }}) or vector(0))
+          for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: 'The last restore test of {{ $.Release.Namespace }}/{{ include "etcd.fullname" $ }} failed. The log of its Job names the cause.'
+            runbook_url: {{ include "etcd.runbookUrl" (list $ "EtcdRestoreTestFailed") }}
+        - alert: EtcdRestoreTestMissing
+          expr: >-
+            time() - (max(kube_job_status_completion_time and {{ $jobs }})
+            or max(kube_cronjob_status_last_successful_time{ {{- $cronJob -}} })
+            or max(kube_cronjob_created{ {{- $cronJob -}} }) or vector(0)) > {{ include "etcd.seconds" .alertAfter }}
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: 'No restore test of {{ $.Release.Namespace }}/{{ include "etcd.fullname" $ }} has passed within {{ .alertAfter }}, or Prometheus has no metrics of its CronJob.'
+            runbook_url: {{ include "etcd.runbookUrl" (list $ "EtcdRestoreTestMissing") }}
+        {{- end }}
         - alert: EtcdAlarmActive
           expr: max by (type) (etcd_usher_alarms{ {{- $of -}} }) > 0
           for: 1m

@@ -18,6 +18,12 @@ spec:
         {{- range $port := list "client" "peer" "usher" }}
         - {port: {{ int (get $.Values.ports $port) }}, protocol: TCP}
         {{- end }}
+    {{- if include "etcd.restoreTest" . }}
+    - from:
+        - podSelector:
+            matchLabels: {{- include "etcd.restoreTestSelector" . | nindent 14 }}
+      ports: [{port: {{ int $.Values.ports.client }}, protocol: TCP}]
+    {{- end }}
     - ports: [{port: {{ int $.Values.ports.client }}, protocol: TCP}]
       {{- with .Values.networkPolicy.clientFrom }}
       from: {{- tpl (toYaml .) $ | nindent 8 }}

@@ -106,19 +106,7 @@ spec:
             {{- include "etcd-usher.launcher" . | nindent 12 }}
             - /usr/local/bin/etcd
             {{- include "etcd.flags" . | nindent 12 }}
-          env:
-            {{- include "etcd-usher.launcherEnv" . | nindent 12 }}
-            {{- if .Values.etcdctlEnv }}
-            {{- with include "etcd.ctlCredentials" (list . (ternary "/etc/etcd/tls/client" "" .Values.tls.client.clientCertAuth)) | trim }}
-            {{- . | nindent 12 }}
-            {{- end }}
-            {{- end }}
-            {{- with .Values.extraEnv }}
-            {{- tpl (toYaml .) $ | nindent 12 }}
-            {{- end }}
-          {{- with .Values.extraEnvFrom }}
-          envFrom: {{- tpl (toYaml .) $ | nindent 12 }}
-          {{- end }}
+          {{- include "etcd.containerEnv" . | nindent 10 }}
           ports:
             - {name: client, containerPort: {{ int .Values.ports.client }}, protocol: TCP}
             - {name: peer, containerPort: {{ int .Values.ports.peer }}, protocol: TCP}
@@ -133,34 +121,7 @@ spec:
             {{- $probe := include "etcd-usher.etcdLivenessProbe" . | fromYaml }}
             {{- toYaml (mergeOverwrite $probe (omit .Values.livenessProbe "enabled")) | nindent 12 }}
           {{- end }}
-          {{- with .Values.resources }}
-          resources: {{- toYaml . | nindent 12 }}
-          {{- end }}
-          {{- with .Values.containerSecurityContext }}
-          securityContext: {{- toYaml . | nindent 12 }}
-          {{- end }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          volumeMounts:
-            {{- include "etcd-usher.launcherVolumeMounts" . | nindent 12 }}
-            - {name: data, mountPath: /var/lib/etcd}
-            {{- with include "etcd.walMount" . }}
-            {{- . | nindent 12 }}
-            {{- end }}
-            {{- if .Values.tls.client.enabled }}
-            - {name: client-tls, mountPath: /etc/etcd/tls/client, readOnly: true}
-            {{- end }}
-            {{- if .Values.tls.peer.enabled }}
-            - {name: peer-tls, mountPath: /etc/etcd/tls/peer, readOnly: true}
-            {{- end }}
-            {{- if include "etcd.migrationSignal" . }}
-            - {name: migration-signal, mountPath: /etc/etcd/migration, readOnly: true}
-            {{- end }}
-            {{- if include "etcd.usesJwt" . }}
-            - {name: jwt-key, mountPath: /etc/etcd/jwt, readOnly: true}
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}
-            {{- tpl (toYaml .) $ | nindent 12 }}
-            {{- end }}
+          {{- include "etcd.containerLimitsAndMounts" . | trim | nindent 10 }}
         {{- with include "etcd-usher.containers" . | trim }}
         {{- . | nindent 8 }}
         {{- end }}
@@ -168,38 +129,7 @@ spec:
         {{- tpl (toYaml .) $ | nindent 8 }}
         {{- end }}
       volumes:
-        {{- include "etcd-usher.volumes" . | nindent 8 }}
-        {{- with include "etcd.tlsVolumes" . | trim }}
-        {{- . | nindent 8 }}
-        {{- end }}
-        {{- with include "etcd.snapshotVolumes" . | trim }}
-        {{- . | nindent 8 }}
-        {{- end }}
-        {{- if .Values.tls.peer.enabled }}
-        - name: peer-tls
-          {{- include "etcd.certificateVolume" (list . (include "etcd.peerSecret" .)) | nindent 10 }}
-        {{- end }}
-        {{- with include "etcd.migrationSignal" . }}
-        - name: migration-signal
-          configMap: {name: {{ . }}}
-        {{- end }}
-        {{- if include "etcd.usesJwt" . }}
-        - name: jwt-key
-          secret: {secretName: {{ include "etcd.jwtSecret" . | quote }}, defaultMode: 0440, items: [{key: jwt.key, path: jwt.key}]}
-        {{- end }}
-        {{- if include "etcd.managesUsers" . }}
-        # Optional, because a member must be able to start without it.
-        - name: users
-          secret: {secretName: {{ include "etcd.usersSecret" . }}, defaultMode: 0440, optional: true}
-        {{- end }}
-        {{- with .Values.join.tlsSecret }}
-        - name: join-tls
-          secret: {secretName: {{ tpl . $ | quote }}, defaultMode: 0440}
-        {{- end }}
-        {{- with .Values.join.passwordSecret }}
-        - name: join-auth
-          secret: {secretName: {{ tpl . $ | quote }}, defaultMode: 0440}
-        {{- end }}
+        {{- include "etcd.configurationVolumes" . | nindent 8 }}
         {{- if not .Values.persistence.enabled }}
         - name: data
           emptyDir:

@@ -1,0 +1,32 @@
+"""docs/restore-test.md, on pods."""
+import json
+
+import guides
+import pytest
+from release import Release
+from test_disaster import KEY, s3_url  # noqa: F401
+from test_guide_first_pages import env  # noqa: F401
+
+
+@pytest.mark.slow
+def test_enable_and_run_the_restore_test(town, namespace, env, s3_url, tmp_path):  # noqa: F811
+    walk, release = guides.Walk("docs/restore-test.md", tmp_path, env, {}), Release(town, namespace, plain=True)
+    release.kubectl("create", "secret", "generic", "s3", f"--from-literal=AWS_ACCESS_KEY_ID={KEY[0]}", f"--from-literal=AWS_SECRET_ACCESS_KEY={KEY[1]}")
+    snapshots = {"to": "s3://backups/tested", "changes": "1s", "s3": {"secretName": "s3", "endpoint": s3_url}}
+    (tmp_path / "values.json").write_text(json.dumps({"replicaCount": 1, "snapshots": snapshots, "persistence": {"wal": {"enabled": True}}}))
+    assert walk.shell("helm install etcd charts/etcd -f values.json --wait").returncode == 0
+    release.kubectl("exec", "etcd-0", "-c", "etcd", "--", "etcdctl", "put", "first", "kept")
+    town.wait(lambda: "restorable up to revision 2" in walk.shell("kubectl usher status").stdout, "the write is uploaded", 120, 2)
+    member = release.pods()["etcd-0"]["metadata"]["uid"]
+
+    walk.run("Enable it")
+    assert "1 of its 1 keys" in walk.run("Run it now")
+    assert release.pods()["etcd-0"]["metadata"]["uid"] == member
+    assert walk.shell("kubectl usher status").returncode == 0, "the finished pod is not taken for a member"
+    assert release.kubectl("get", "job", "etcd-test", "-o", "jsonpath={.metadata.ownerReferences[0].name}") == "etcd-restore-test", "the alerts find the Job"
+
+    release.kubectl("patch", "secret", "s3", "-p", json.dumps({"stringData": {"AWS_SECRET_ACCESS_KEY": "wrong"}}))
+    release.kubectl("create", "job", "second", "--from=cronjob/etcd-restore-test")
+    town.wait(lambda: "Failed" in release.kubectl("get", "job", "second", "-o", "jsonpath={.status.conditions[*].type}"), "the Job fails", 120, 1)
+    assert "SignatureDoesNotMatch" in guides.Walk("docs/monitoring.md", tmp_path, env, {}).run("EtcdRestoreTestFailed")
+    assert "etcd-restore-test" in guides.Walk("docs/monitoring.md", tmp_path, env, {}).run("EtcdRestoreTestMissing")
