@@ -3,7 +3,7 @@ import subprocess
 
 import pytest
 from bed import call
-from bed.bed import USHER
+from bed.bed import USHER, built_tool
 from bed.process import wait_until
 from bed.restore import Cluster, put
 from test_bucket_retention import stamp
@@ -33,8 +33,8 @@ def test_unscheduled_snapshots_do_not_use_up_the_retention(bed):
 @pytest.mark.one_version
 @pytest.mark.skipif(not can_mount(), reason="it needs a small file system")
 def test_only_expired_snapshots_make_room_in_a_full_directory(bed):
-    def snapshot(period):
-        return subprocess.run([USHER, "snapshot", f"file:{folder}", f"--endpoints=http://{pod.client}", f"--snapshot-keep-for={period}"], env={},
+    def snapshot(period, **env):
+        return subprocess.run([USHER, "snapshot", f"file:{folder}", f"--endpoints=http://{pod.client}", f"--snapshot-keep-for={period}"], env=env,
                               capture_output=True, text=True, timeout=120)
     pod, folder = bed.set(1)[0].start_and_wait(), bed.folder / "backups"
     old = [folder / f"etcd-{stamp(days)}-1-{Cluster.of(pod).id:0>16}.db" for days in (60, 50, 40)]
@@ -44,6 +44,9 @@ def test_only_expired_snapshots_make_room_in_a_full_directory(bed):
         for file in old:
             file.write_bytes(bytes(4 * 2**20 + 32))
         assert snapshot("90d").returncode != 0 and all(file.exists() for file in old)
+        (bed.folder / "clock").symlink_to(str(365 * 86400))
+        clock_ahead = {"LD_PRELOAD": str(built_tool("clock_step.so")), "CLOCK_STEP_LINK": str(bed.folder / "clock")}
+        assert snapshot("90d", **clock_ahead).returncode != 0 and all(file.exists() for file in old)
         done = snapshot("30d")
         assert done.returncode == 0 and "snapshots: 2" in done.stdout + done.stderr, done
         assert [file.exists() for file in old] == [False, False, True]

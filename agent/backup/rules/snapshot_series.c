@@ -288,7 +288,8 @@ void snapshot_retention_decide(const struct snapshot_retention *retention, const
     memset(out_deletes, 0, count * sizeof *out_deletes);
     if (verified == NULL || (retention->keep == 0 && retention->keep_for_s == 0))
         return;
-    dated.verified.stored_s = retention->is_before_write ? 0 : verified->stored_s;
+    if (!retention->is_before_write)
+        dated.verified.stored_s = verified->stored_s;
     held = find_held(&dated, names, count);
     period = find_period(&dated, names, count);
     for (size_t i = 0; i < count && (expired == NULL || !retention->is_before_write); i++) {

@@ -160,13 +160,11 @@ static bool read_member(struct copy *copy, struct deadline by, struct usher_erro
     snapshot_record_origin(copy->admin, &copy->target, endpoint->cluster, by);
     address = endpoint->address;
     name_snapshot(copy, endpoint->revision, endpoint->cluster, by);
-    if (endpoint->db_size_bytes > 0)
-        snapshot_make_room(copy->admin, &copy->target, (uint64_t)endpoint->db_size_bytes);
     do {
         copy->target.name.revision = read_revision(admin, endpoint);
         is_done = world->maintenance.snapshot(world->self, address, &sink, by, err) && verify(copy, err) &&
                   accepts_alarm(copy, read_alarm(admin, address), err) && snapshot_target_commit(&copy->target, err);
-    } while (!is_done && snapshot_target_rename(&copy->target));
+    } while (!is_done && (snapshot_target_rename(&copy->target) || snapshot_make_room(copy->admin, &copy->target)));
     snapshot_target_clear_progress(&copy->target);
     if (is_done)
         copy->has_v2_keys = world->maintenance.has_v2_keys(world->self, &address, 1, deadline_in_ms(REQUEST_MS));

@@ -1,10 +1,13 @@
 #include "snapshot_prune.h"
 
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "usher/backup/rules/shipping_decision.h"
 #include "usher/member/join/observe.h"
 #include "usher/record/shipping_json.h"
+#include "usher/util/temporary_file.h"
 #include "usher/volume/data_dir.h"
 
 enum { PRUNE_LEAST_MS = 60 * 1000, PRUNE_SHARE = 16 };
@@ -119,22 +122,36 @@ static bool read_retention(struct admin_command *admin, const struct snapshot_ta
     return true;
 }
 
-void snapshot_make_room(struct admin_command *admin, const struct snapshot_target *target, uint64_t bytes)
+/* A network file system dates a new file by the server's clock. Returns 0 if no file can be created. */
+static int64_t read_store_clock_s(const struct snapshot_target *target)
+{
+    int fd = temporary_file_open(store_location(target->store)->path);
+    struct stat file;
+    bool is_read = fd >= 0 && fstat(fd, &file) == 0;
+
+    if (fd >= 0)
+        close(fd);
+    return is_read ? (int64_t)file.st_mtime : 0;
+}
+
+/* Only an attempt shows how much space a compressed snapshot needs. */
+bool snapshot_make_room(struct admin_command *admin, struct snapshot_target *target)
 {
     const struct store_limits limits = retention_limits(admin, target);
     struct snapshot_retention retention;
     struct usher_error why = {0};
     uint64_t deleted;
 
-    if (!snapshot_target_is_series(target) || !is_space_short(target, bytes) ||
-        !read_retention(admin, target, &retention))
-        return;
+    if (!target->has_write_failed || !snapshot_target_is_series(target) ||
+        !is_space_short(target, target->database_bytes) || !read_retention(admin, target, &retention) ||
+        !snapshot_target_restart(target))
+        return false;
     retention.is_before_write = true;
-    do {
-        deleted = store_deleted(target->store).snapshots;
-        if (!store_prune(target->store, &retention, &limits, &why))
-            admin_print(admin, "warning: cannot make room for the snapshot: %s", why.text);
-    } while (store_deleted(target->store).snapshots > deleted && is_space_short(target, bytes));
+    retention.verified.stored_s = read_store_clock_s(target);
+    deleted = store_deleted(target->store).snapshots;
+    if (!store_prune(target->store, &retention, &limits, &why))
+        admin_print(admin, "warning: cannot make room for the snapshot: %s", why.text);
+    return store_deleted(target->store).snapshots > deleted;
 }
 
 void snapshot_prune(struct admin_command *admin, const struct snapshot_target *target, struct message *out_warning)

@@ -90,6 +90,12 @@ void snapshot_target_close(struct snapshot_target *target)
     store_close(target->store);
 }
 
+static bool note_write(struct snapshot_target *target, bool is_written)
+{
+    target->has_write_failed = !is_written;
+    return is_written;
+}
+
 static bool begin(struct snapshot_target *target, uint64_t database_bytes, struct usher_error *err)
 {
     target->database_bytes = database_bytes;
@@ -97,14 +103,15 @@ static bool begin(struct snapshot_target *target, uint64_t database_bytes, struc
     if (target->check == NULL)
         return false;
     if (target->kind == TO_STORE)
-        return store_write_begin(target->store, &target->name, database_bytes + STORE_SUM_BYTES, &target->limits, err);
+        return note_write(target, store_write_begin(target->store, &target->name, database_bytes + STORE_SUM_BYTES,
+                                                    &target->limits, err));
     return target->kind == TO_OUTPUT || atomic_file_has_space(&target->file, database_bytes, err);
 }
 
 static bool write_bytes(struct snapshot_target *target, const void *piece, size_t bytes, struct usher_error *err)
 {
     if (target->kind == TO_STORE)
-        return store_write_add(target->store, piece, bytes, err);
+        return note_write(target, store_write_add(target->store, piece, bytes, err));
     if (target->kind == TO_FILE)
         return atomic_file_write(&target->file, piece, bytes, err);
     return text_file_write_all(STDOUT_FILENO, piece, bytes) ||
@@ -166,7 +173,7 @@ bool snapshot_target_commit(struct snapshot_target *target, struct usher_error *
     if (!write_bytes(target, target->sum, STORE_SUM_BYTES, err))
         return false;
     if (target->kind == TO_STORE)
-        return store_write_commit(target->store, err);
+        return note_write(target, store_write_commit(target->store, err));
     return target->kind == TO_OUTPUT || atomic_file_commit(&target->file, err);
 }
 
@@ -179,6 +186,7 @@ bool snapshot_target_restart(struct snapshot_target *target)
     bolt_stream_free(target->check);
     target->check = NULL;
     target->bytes = 0;
+    target->has_write_failed = false;
     if (target->kind == TO_STORE) {
         store_write_end(target->store);
         return true;

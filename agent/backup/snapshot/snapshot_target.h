@@ -20,6 +20,7 @@ struct snapshot_target {
     struct bolt_stream *check;
     uint64_t bytes, database_bytes; /* received; announced, without the checksum */
     unsigned char sum[STORE_SUM_BYTES];
+    bool has_write_failed; /* in this attempt: the backup location is at fault, and not the member */
     bool shows_progress;
     int64_t shown_at_ms;
 };
