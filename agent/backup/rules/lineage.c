@@ -197,14 +197,22 @@ static bool note_ancestor(struct lineage_cluster *ancestor, bool went_on)
     return is_new;
 }
 
-/* A replaced cluster that has later changes is one side of a split brain. */
-static bool note_ancestors(const struct lineage_cluster *cluster)
+/* Either sign shows a split brain: the replaced cluster has later changes, or a site has rejoined it. A set records
+ * that join as a replacement too, so each of the two has replaced the other. */
+static bool did_replaced_go_on(const struct lineage *lineage, const struct lineage_cluster *successor)
+{
+    const struct lineage_cluster *replaced = successor->replaced;
+
+    return (successor->has_files && replaced->changed_by_s > successor->first_write_s + CLOCK_SKEW_S) ||
+           is_or_replaced(lineage, replaced, successor);
+}
+
+static bool note_ancestors(const struct lineage *lineage, const struct lineage_cluster *cluster)
 {
     bool has_found = false;
 
     if (cluster->replaced != NULL)
-        has_found |= note_ancestor(cluster->replaced, cluster->has_files && cluster->replaced->changed_by_s >
-                                                                                cluster->first_write_s + CLOCK_SKEW_S);
+        has_found |= note_ancestor(cluster->replaced, did_replaced_go_on(lineage, cluster));
     if (cluster->source != NULL)
         has_found |= note_ancestor(cluster->source, cluster->is_marked_as_copy ||
                                                         last_active_s(cluster->source) > cluster->left_source_s);
@@ -240,7 +248,7 @@ void lineage_judge(struct lineage *lineage)
         has_found = false;
         for (const struct lineage_cluster *one = lineage->of; one < end; one++)
             if (one->has_files || one->is_ancestor)
-                has_found |= note_ancestors(one);
+                has_found |= note_ancestors(lineage, one);
     }
 }
 
@@ -302,7 +310,7 @@ static bool has_rival(const struct lineage *lineage, const struct lineage_cluste
     return false;
 }
 
-/* Whoever restores an empty cluster, as after a reinstall, does not want its own data. */
+/* An empty cluster, as after a reinstall, must not choose its own backup if another one exists. */
 struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader)
 {
     const struct lineage_cluster *named = lineage_find(lineage, reader.named), *own = lineage_find(lineage, reader.own);

@@ -79,6 +79,8 @@ static void a_history_is_chosen_or_left_to_the_user(void **state)
         {"an empty cluster after the disaster", "p5@100 e1@150", 0, 0, 0},
         {"it was given up", RECOVERED "e1@150", 0, 0, 'r'},
         {"a cycle", "a=b b=a a2@100 b3@110", 0, 0, 0},
+        {"a rescued site has rejoined, and its files were moved out", "a=b b=a a2@100", 0, 0, 'a'},
+        {"a restore after that", "a=b b=a a2@100 c=a c3@200", 0, 0, 'c'},
         {"own: the child", RECOVERED "p+6@300", 'r', 0, 'r'},
         {"own: the parent", RECOVERED, 'p', 0, 'p'},
         {"own: beside a stranger", "p5@100 z50@200", 'p', 0, 'p'},
