@@ -280,12 +280,14 @@ static bool fetch_from_location(struct restore_run *run, const struct store_limi
                                              .has_quorum = run->facts.live_revision > 0,
                                              .confirmed = confirmed_revision(settings)};
     const struct store_result *result = store_result(run->store);
+    const struct cluster_id recorded = restore_target_cluster(&run->admin->usher.record);
     struct usher_error why = {0};
 
     if (strstr(settings->restore.expected, "-" RESTORE_PLAN_LIVE ".") != NULL &&
         may_read_cluster(run, run->admin->usher.record.cluster))
         return read_cluster(run, limits, path, err);
-    store_set_own_cluster(run->store, restore_target_cluster(&run->admin->usher.record), &run->admin->usher.record);
+    if (cluster_id_is_known(recorded))
+        store_set_own_cluster(run->store, recorded, &run->admin->usher.record);
     /* A newer snapshot may have arrived in the folder since it was listed. */
     if (timeline_fetch(&request, path, &run->history, err))
         return name_source(run, run->history.base, err);

@@ -1,17 +1,20 @@
 """A second cluster is created from production's values plus --restore-from, so it inherits production's backup location."""
 import json
+import os
+import signal
 import subprocess
 
 import pytest
+from bed import call
 from bed.bed import USHER
 from bed.client import read_keys
 from bed.process import wait_until
 from bed.releases import programs_of
 from bed.restore import COMPLETE, Cluster, deploy_fixture, put  # noqa: F401
-from history_workload import restored
+from history_workload import b64, restored
 from s3_server import KEY, WRITER
 from test_backup_histories import next_second, write
-from test_continuous_backup import LOCATION, await_backup, s3  # noqa: F401
+from test_continuous_backup import LOCATION, await_backup, s3, shipper_pid  # noqa: F401
 
 pytestmark = pytest.mark.slow
 
@@ -114,6 +117,27 @@ def test_a_lost_site_returns_and_the_fork_is_ended(bed, deploy):
         path.rename(bed.folder / "archive" / path.name)
     wait_until(lambda: is_restore_blocked(pod) is False and not two_writers(pod), "the warning ends")
     assert [write(bed, folder).get("cluster") for folder in (lost.folder, bed.folder / "archive")] == [Cluster.of(pod).id, parent]
+
+
+@pytest.mark.one_version
+def test_neither_a_backlog_nor_an_ended_lease_makes_a_returned_site_the_last_writer(bed, deploy):
+    lost = start_production(bed, deploy, USHER_SNAPSHOT_CHANGES="1s")
+    pod, lease = await_backup(lost.pods), call(lost.pods[0].client, "/v3/lease/grant", {"TTL": 3600})["ID"]
+    for pid in pod.sidecar.popen.pid, shipper_pid(pod):
+        os.kill(pid, signal.SIGSTOP)
+    backlog = int(call(pod.client, "/v3/kv/put", {"key": b64(b"lock"), "lease": lease})["header"]["revision"])
+    pod.sidecar.kill_children()
+    lost.lose_nodes(pod)
+    await_backup(start_from_backup(bed, deploy, lost, "recovered").pods)
+    next_second()
+
+    lost.return_nodes(pod)
+    await_backup(lost.wait_ready().pods, backlog)
+    call(pod.client, "/v3/lease/revoke", {"ID": lease})
+    await_backup([pod], backlog + 1)
+    assert write(bed, lost.folder)["reason"] == "snapshot-ambiguous"
+    await_backup([pod], put(pod, "from-a-client"))
+    assert write(bed, lost.folder).get("cluster") == Cluster.of(pod).id
 
 
 def test_a_strangers_snapshot_is_used_only_if_it_is_named(bed, deploy):

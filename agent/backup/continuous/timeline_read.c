@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "backup/store/objects.h"
+#include "backup/store/store_lineage.h"
 #include "timeline_parts.h"
 #include "usher/backup/fold/snapshot_history.h"
 
@@ -36,6 +37,42 @@ static bool open_single(struct backup *backup, struct usher_error *err)
             backup_list_beside(backup, name.cluster, err));
 }
 
+static bool note_measured_put(void *self, const struct change *change, struct usher_error *err)
+{
+    int64_t *put_at_s = self;
+
+    (void)err;
+    if (!change->is_delete && !change->is_late)
+        *put_at_s = change->time_ms / 1000;
+    return true;
+}
+
+/* A lost site that returns uploads its backlog, and its leases expire. By their names, those segments are the last
+ * change at the fork. Only a put with a measured time shows that a client has used the parent since. */
+static bool confirm_parent(struct backup *backup, struct usher_error *err)
+{
+    struct store *store = backup->request.store;
+    const struct lineage_choice *choice = &store->choice;
+    int64_t put_at_s = 0;
+    const struct change_sink sink = {&put_at_s, note_measured_put, NULL};
+
+    if (choice->copies_changed_s == 0 || !timeline_extent_of(&backup->timeline, choice->head->id).has_segments)
+        return true;
+    for (size_t i = backup->timeline.segment_count; i-- > 0;) {
+        struct timeline_segment *segment = &backup->timeline.segments[i];
+        if (!cluster_id_equals(segment->cluster, choice->head->id) ||
+            backup_time_s(segment->time) <= choice->copies_changed_s)
+            continue;
+        if (!backup_read_segment(backup, segment, segment->first, segment->last, &sink, err))
+            return false;
+        if (put_at_s > choice->copies_changed_s)
+            return true;
+    }
+    store_ask_for_cluster(store, (struct cluster_id){0}, err);
+    return usher_error_seen(err, "; the last changes of %" PRIx64 " may be late uploads or expired leases",
+                            choice->head->id.value);
+}
+
 bool backup_open(struct backup *backup, struct usher_error *err)
 {
     struct store *store = backup->request.store;
@@ -58,9 +95,11 @@ bool backup_open(struct backup *backup, struct usher_error *err)
         return false;
     }
     backup->result.is_own_history = cluster_id_equals(store->choice.head->id, store->reader.own);
-    return backup_list_history(backup, err) &&
-           (backup->timeline.snapshot_count > 0 ||
-            usher_error_set(err, "the snapshots in %s were deleted just now", store->fetched));
+    if (!backup_list_history(backup, err))
+        return false;
+    if (backup->timeline.snapshot_count == 0)
+        return usher_error_set(err, "the snapshots in %s were deleted just now", store->fetched);
+    return confirm_parent(backup, err);
 }
 
 void backup_find_continuation(struct backup *backup)

@@ -310,21 +310,33 @@ static bool has_rival(const struct lineage *lineage, const struct lineage_cluste
     return false;
 }
 
+static int64_t last_change_of_others_s(const struct lineage *lineage, const struct lineage_cluster *head)
+{
+    int64_t last_s = 0;
+
+    for (const struct lineage_cluster *other = lineage->of; other < lineage->of + lineage->count; other++)
+        if (other != head && lineage_is_head(other))
+            last_s = later(last_s, other->changed_by_s);
+    return last_s;
+}
+
 /* An empty cluster, as after a reinstall, must not choose its own backup if another one exists. */
 struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader)
 {
     const struct lineage_cluster *named = lineage_find(lineage, reader.named), *own = lineage_find(lineage, reader.own);
     const struct lineage_cluster *latest = latest_own(lineage, own);
+    bool is_outside = !cluster_id_is_known(reader.own) && !reader.is_member;
 
     if (cluster_id_is_known(reader.named))
-        return named != NULL && named->has_files ? (struct lineage_choice){named, named} : (struct lineage_choice){0};
+        return named != NULL && named->has_files ? (struct lineage_choice){named, named, 0}
+                                                 : (struct lineage_choice){0};
     if (latest != NULL && latest->newest == EMPTY_REVISION && lineage_other_head(lineage, latest->id) != NULL)
         return (struct lineage_choice){0};
     if (latest != NULL)
-        return (struct lineage_choice){own, latest};
+        return (struct lineage_choice){own, latest, 0};
     for (const struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++)
-        if (lineage_is_head(one) && !has_rival(lineage, one, !cluster_id_is_known(reader.own)))
-            return (struct lineage_choice){one, one};
+        if (lineage_is_head(one) && !has_rival(lineage, one, is_outside))
+            return (struct lineage_choice){one, one, last_change_of_others_s(lineage, one)};
     return (struct lineage_choice){0};
 }
 

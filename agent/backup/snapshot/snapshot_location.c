@@ -12,10 +12,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "backup/store/store_parts.h"
 #include "usher/backup/fold/snapshot_history.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/restore/rules/restore_sources.h"
+#include "usher/record/saved_origin.h"
 #include "usher/util/json_fields.h"
+#include "usher/util/log.h"
 #include "usher/util/utc_time.h"
 #include "usher/volume/snapshot_file.h"
 #include "usher/volume/wal_header.h"
@@ -35,19 +38,24 @@ bool snapshot_open_location(const struct admin_command *admin, struct store **ou
 /* The volume may still have the data of a cluster that a restore has replaced, so the record comes first. */
 void snapshot_set_own_cluster(struct admin_command *admin, struct store *store, struct cluster_id cluster)
 {
-    struct usher_error ignored = {0};
-    struct wal_facts wal;
+    const struct settings *settings = admin->settings;
+    struct usher_error problem = {0};
+    struct wal_facts wal = {0};
 
-    if (store_location(store)->is_single && admin->settings->history.to.time_ms == 0)
+    if (store_location(store)->is_single && settings->history.to.time_ms == 0)
         return;
     observe_record(&admin->usher);
     if (!cluster_id_is_known(cluster))
         cluster = restore_target_cluster(&admin->usher.record);
     if (!cluster_id_is_known(cluster)) {
-        wal_header_read(admin->settings->data_dir, admin->settings->wal_dir, &wal, &ignored);
+        wal_header_read(settings->data_dir, settings->wal_dir, &wal, &problem);
         cluster = wal.state == WAL_IDS ? wal.cluster : cluster;
     }
     store_set_own_cluster(store, cluster, &admin->usher.record);
+    store->reader.is_member = settings->join.has_set_record || wal.state == WAL_REMAINS || wal.state == WAL_TORN;
+    if (cluster_id_is_known(cluster) &&
+        !saved_origin_read(settings->data_dir, cluster, &store->reader.origin, &problem))
+        log_failure(LOG_LEVEL_WARN, &problem, "it is unknown which cluster this one was restored from");
 }
 
 struct store_limits snapshot_limits(const struct admin_command *admin, struct deadline by)

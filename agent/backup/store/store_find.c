@@ -147,8 +147,7 @@ static void list_candidates(const struct lineage *lineage, struct usher_error *e
         usher_error_seen(err, "; `etcd-usher snapshot LOCATION --list` shows more clusters");
 }
 
-/* `missing` is the chosen cluster, which has no snapshot; 0 = none could be chosen. */
-static bool ask_for_cluster(struct store *store, struct cluster_id missing, struct usher_error *err)
+bool store_ask_for_cluster(struct store *store, struct cluster_id missing, struct usher_error *err)
 {
     store->result.reason = cluster_id_is_known(missing) ? REASON_STORE_NOT_FOUND : REASON_STORE_AMBIGUOUS;
     if (cluster_id_is_known(missing))
@@ -173,12 +172,12 @@ static bool choose(struct store *store, const struct name_list *list, struct sto
         return false;
     store->choice = lineage_choose(store->lineage, store->reader);
     if (store->choice.head == NULL)
-        return ask_for_cluster(store, store->reader.named, err);
+        return store_ask_for_cluster(store, store->reader.named, err);
     lineage_select(store->lineage, store->choice.head->id);
     latest = store->choice.latest;
     newest = snapshot_series_newest(list->names, list->count, latest->id, latest->selected_until_s);
     if (newest == NULL)
-        return ask_for_cluster(store, store->choice.head->id, err);
+        return store_ask_for_cluster(store, store->choice.head->id, err);
     for (size_t i = list->count; i-- > 0;)
         if (snapshot_went_back(newest, &list->names[i]))
             return refuse_lower_revision(store, newest, &list->names[i], err);

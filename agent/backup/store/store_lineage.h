@@ -21,3 +21,6 @@ USHER_MUST_CHECK bool store_write_marker(struct store *store, const struct linea
  * there are several clusters, their latest segments. */
 USHER_MUST_CHECK bool store_read_lineage(struct store *store, const struct name_list *snapshots,
                                          struct usher_error *err);
+/* Sets err to the candidates in store->lineage, and returns false. `missing` is the chosen cluster, which has no
+ * snapshot; 0 = none could be chosen. */
+bool store_ask_for_cluster(struct store *store, struct cluster_id missing, struct usher_error *err);

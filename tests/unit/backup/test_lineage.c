@@ -98,10 +98,22 @@ static void a_history_is_chosen_or_left_to_the_user(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct lineage_cluster *latest;
         list(rows[i].location);
-        latest = lineage_choose(&lineage, (struct lineage_reader){id(rows[i].named), id(rows[i].own)}).latest;
+        latest = lineage_choose(&lineage, (struct lineage_reader){.named = id(rows[i].named), .own = id(rows[i].own)})
+                     .latest;
         if (latest != lineage_find(&lineage, id(rows[i].latest)))
             fail_msg("%s: %c", rows[i].what, latest != NULL ? (char)latest->id.value : '-');
     }
+}
+
+static void only_a_reader_outside_any_cluster_takes_the_parent_at_a_fork(void **state)
+{
+    (void)state;
+    list(RECOVERED);
+    assert_int_equal(lineage_choose(&lineage, (struct lineage_reader){0}).copies_changed_s, 0);
+    assert_non_null(lineage_choose(&lineage, (struct lineage_reader){.is_member = true}).head);
+    list(RECOVERED "r+10@250 p+6@300");
+    assert_int_equal(lineage_choose(&lineage, (struct lineage_reader){0}).copies_changed_s, 250);
+    assert_null(lineage_choose(&lineage, (struct lineage_reader){.is_member = true}).head);
 }
 
 static void a_history_has_its_source_only_up_to_the_restore(void **state)
@@ -194,6 +206,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_history_is_chosen_or_left_to_the_user),
+        cmocka_unit_test(only_a_reader_outside_any_cluster_takes_the_parent_at_a_fork),
         cmocka_unit_test(a_history_has_its_source_only_up_to_the_restore),
         cmocka_unit_test(a_copy_is_a_cluster_whose_source_went_on),
         cmocka_unit_test(only_a_restore_gives_the_record_an_origin),

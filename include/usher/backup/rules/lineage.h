@@ -76,13 +76,17 @@ static inline bool lineage_is_head(const struct lineage_cluster *cluster)
 }
 
 struct lineage_reader {
-    struct cluster_id named; /* --from-cluster; 0 = none */
-    struct cluster_id own;   /* 0 = the reader has no cluster, as with --restore-from */
+    struct cluster_id named;      /* --from-cluster; 0 = none */
+    struct cluster_id own;        /* 0 = the reader has no cluster, as with --restore-from, or it is unknown */
+    bool is_member;               /* it has a member's settings or data, even if `own` is unknown */
+    struct cluster_origin origin; /* of `own`, as saved on the volume */
 };
 
 struct lineage_choice {
     const struct lineage_cluster *head;   /* whose history is read; NULL = the user must name another cluster */
     const struct lineage_cluster *latest; /* `head`, or its nearest ancestor that has files */
+    /* If `head` was chosen at a fork for its later change: the time of the copies' last change. Otherwise 0. */
+    int64_t copies_changed_s;
 };
 
 struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader);
