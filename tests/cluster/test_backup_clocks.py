@@ -94,3 +94,16 @@ def test_a_time_after_the_last_upload_needs_an_idle_cluster(bed, deploy, s3):  #
     put(pod, "mistake")
     assert restore("--to-revision", str(revision), "--yes").outcome == COMPLETE
     assert read_keys(pod.client) & {"queued", "mistake"} == {"queued"}
+
+
+def test_a_recovered_cluster_without_uploads_refuses_a_time_of_its_own(bed, deploy, s3):  # noqa: F811
+    values = {**SETTINGS, "USHER_SNAPSHOT_TO": LOCATION, **s3.env(KEY)}
+    lost = deploy(bed.set(1, "production"), api_address=bed.address(201), env=values).start()
+    for _ in range(2):
+        await_backup(lost.pods)
+    lost.scale_to_zero()
+    s3.room = -1
+    site = deploy(bed.set(1, "recovered"), api_address=bed.address(202), env=values | {"USHER_RESTORE_FROM": LOCATION}).start()
+    put(site.pods[0], "after-the-recovery")
+    done = site.kubectl.usher("restore", "--from", LOCATION, "--to-time", f"{next_second():%FT%TZ}", "--yes")
+    assert done.code == 3 and "after-the-recovery" in read_keys(site.pods[0].client), done.output

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/rules/target_decision.h"
 #include "timeline_parts.h"
 #include "usher/backup/fold/snapshot_history.h"
 
@@ -37,22 +38,29 @@ static bool scan_change(void *self, const struct change *change, struct usher_er
     return true;
 }
 
-/* No file is from after the time. Either the cluster was idle, or the backup lacks its changes. */
 static bool accept_end(struct backup *backup, struct usher_error *err)
 {
     const struct timeline_request *request = &backup->request;
     const struct store *store = request->store;
-    const struct timeline_goal *goal = &backup->goal;
-    bool is_own = cluster_id_equals(goal->cluster, store->reader.own);
+    struct backup_end end = {.cluster = backup->goal.cluster,
+                             .revision = backup->goal.revision,
+                             .time_s = request->target.time_ms / 1000,
+                             .reader = store->reader,
+                             .own_revision = request->own_revision,
+                             .confirmed = request->confirmed,
+                             .has_quorum = request->has_quorum,
+                             .is_exact = !backup->is_single && !backup->shows_times};
+    enum end_verdict verdict;
 
-    if (is_own && request->own_revision > goal->revision && request->confirmed != goal->revision)
+    end.may_have_been_replaced = !backup->is_single && cluster_id_differs(end.cluster, store->choice.head->id) &&
+                                 !lineage_was_current(store->lineage, end.cluster, end.time_s);
+    verdict = target_judge_end(&end);
+    if (verdict == END_NOT_UPLOADED)
         return backup_refuse_not_uploaded(backup, err);
-    if (is_own && request->has_quorum)
-        return true;
-    if (!backup->is_single && !backup->shows_times && cluster_id_differs(goal->cluster, store->choice.head->id) &&
-        !lineage_was_current(store->lineage, goal->cluster, request->target.time_ms / 1000))
+    if (verdict == END_OF_AN_ANCESTOR)
         return backup_refuse_between_clusters(backup, err);
-    backup_warn_of_end(backup);
+    if (verdict == END_UNKNOWN)
+        backup_warn_of_end(backup);
     return true;
 }
 
@@ -99,25 +107,17 @@ static bool resolve_time(struct backup *backup, struct usher_error *err)
            backup_refuse_clock(backup, goal->revision, err);
 }
 
-/* Without a revision bump, a revision beyond a cluster's backup may also be one that its restore gave up. */
 static struct timeline_choice choose_for_revision(const struct backup *backup)
 {
     const struct timeline_request *request = &backup->request;
-    const struct lineage_cluster *head = request->store->choice.head;
-    bool is_named = cluster_id_is_known(request->store->reader.named);
-    bool is_preferred = is_named || (request->prefers_own_cluster && backup->result.is_own_history);
-    uint64_t revision = request->target.revision, newest = timeline_extent_of(&backup->timeline, head->id).newest;
-    struct timeline_choice choice =
-        timeline_choose_by_revision(&backup->timeline, revision, is_preferred ? head->id : (struct cluster_id){0});
+    const struct revision_target target = {.revision = request->target.revision,
+                                           .head = request->store->choice.head->id,
+                                           .is_named = cluster_id_is_known(request->store->reader.named),
+                                           .is_own = backup->result.is_own_history,
+                                           .prefers_own = request->prefers_own_cluster,
+                                           .own_revision = request->own_revision};
 
-    if (newest == 0 || newest >= revision || cluster_id_equals(choice.cluster, head->id))
-        return choice;
-    if (!is_named && (!backup->result.is_own_history || request->own_revision < revision))
-        return choice;
-    if (is_preferred || timeline_extent_of(&backup->timeline, choice.cluster).newest < revision)
-        return (struct timeline_choice){.cluster = head->id};
-    choice.rival = head->id;
-    return choice;
+    return target_choose_cluster(&backup->timeline, &target);
 }
 
 static struct timeline_choice choose_cluster(const struct backup *backup, uint64_t first)

@@ -231,12 +231,13 @@ bool backup_refuse_between_clusters(struct backup *backup, struct usher_error *e
     set_unknown_time(backup, "no backup is kept of that time", err);
     usher_error_seen(
         err,
-        "the backup of cluster %" PRIx64 " ends at %s. It may have been replaced since, and the backup of "
-        "cluster %" PRIx64 " begins later",
+        "the backup of cluster %" PRIx64
+        " ends at %s. It may have been replaced since, and its successor has no backup of that time",
         backup->goal.cluster.value,
-        utc_time_text(timeline_extent_of(&backup->timeline, backup->goal.cluster).ended_s, UTC_RFC3339, time),
-        backup->request.store->choice.head->id.value);
-    usher_error_next(err, "choose a later time. For the end of the earlier cluster, use --from-cluster=%" PRIx64,
+        utc_time_text(timeline_extent_of(&backup->timeline, backup->goal.cluster).ended_s, UTC_RFC3339, time));
+    usher_error_next(err,
+                     "choose a time that `etcd-usher status` shows as restorable. For the end of the earlier cluster, "
+                     "without any later write, use --from-cluster=%" PRIx64,
                      backup->goal.cluster.value);
     return refuse(backup, REASON_TIMELINE_OUT_OF_RANGE, err);
 }

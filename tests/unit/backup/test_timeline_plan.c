@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/rules/target_decision.h"
 #include "usher/backup/rules/timeline_plan.h"
 #include "usher/util/bounded_text.h"
 
@@ -282,6 +283,64 @@ static void overlaps_are_compared_if_they_matter(void **state)
     assert_ptr_equal(timeline_went_back(&timeline, &snapshots[1]), &snapshots[3]);
 }
 
+static void a_revision_that_is_not_saved_yet_may_be_the_running_clusters(void **state)
+{
+    static const struct {
+        struct revision_target target;
+        char cluster, rival;
+    } rows[] = {
+        {{.revision = 15}, 'a', 0},
+        {{.revision = 15, .own_revision = 15}, 'a', 0},
+        {{.revision = 15, .prefers_own = true}, 'a', 0},
+        {{.revision = 15, .is_own = true, .own_revision = 14}, 'a', 0},
+        {{.revision = 15, .is_own = true, .own_revision = 15}, 'a', 'b'},
+        {{.revision = 20, .is_own = true, .own_revision = 30}, 'a', 'b'},
+        {{.revision = 21, .is_own = true, .own_revision = 30}, 'b', 0},
+        {{.revision = 15, .is_own = true, .own_revision = 15, .prefers_own = true}, 'b', 0},
+        {{.revision = 15, .is_named = true}, 'b', 0},
+    };
+
+    (void)state;
+    list("a10@1 a11-20@2 b12@3");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct revision_target target = rows[i].target;
+        struct timeline_choice choice;
+        target.head.value = 'b';
+        choice = target_choose_cluster(&timeline, &target);
+        if ((char)choice.cluster.value != rows[i].cluster || (char)choice.rival.value != rows[i].rival)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void a_time_after_the_backup_is_refused_if_it_is_known_to_lack_changes(void **state)
+{
+    static const struct {
+        struct backup_end end;
+        enum end_verdict expected;
+    } rows[] = {
+        {{.reader.own = {'a'}, .own_revision = 10, .has_quorum = true}, END_IDLE},
+        {{.reader.own = {'a'}, .own_revision = 10}, END_UNKNOWN},
+        {{.reader.own = {'a'}, .own_revision = 11}, END_NOT_UPLOADED},
+        {{.reader.own = {'a'}, .own_revision = 11, .has_quorum = true, .confirmed = 10}, END_IDLE},
+        {{.reader.own = {'b'}, .own_revision = 11, .has_quorum = true, .is_exact = true}, END_UNKNOWN},
+        {{.may_have_been_replaced = true}, END_UNKNOWN},
+        {{.may_have_been_replaced = true, .is_exact = true}, END_OF_AN_ANCESTOR},
+        {{.reader.origin = {.source = {'a'}, .restored_at_s = 99}, .is_exact = true}, END_OF_AN_ANCESTOR},
+        {{.reader.origin = {.source = {'a'}, .restored_at_s = 100}, .is_exact = true}, END_UNKNOWN},
+        {{.reader = {.named = {'a'}, .origin = {.source = {'a'}, .restored_at_s = 99}}, .is_exact = true}, END_UNKNOWN},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct backup_end end = rows[i].end;
+        end.cluster = A;
+        end.revision = 10;
+        end.time_s = 100;
+        if (target_judge_end(&end) != rows[i].expected)
+            fail_msg("row %zu", i);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +349,8 @@ int main(void)
         cmocka_unit_test(the_cluster_is_chosen_or_left_to_the_user),
         cmocka_unit_test(a_time_is_located_unless_it_is_in_a_gap),
         cmocka_unit_test(a_replay_finds_its_segments_and_snapshots),
+        cmocka_unit_test(a_revision_that_is_not_saved_yet_may_be_the_running_clusters),
+        cmocka_unit_test(a_time_after_the_backup_is_refused_if_it_is_known_to_lack_changes),
         cmocka_unit_test(overlaps_are_compared_if_they_matter),
     };
 
