@@ -12,8 +12,6 @@
 #include "usher/util/utc_time.h"
 
 enum { CHECK_LIMIT_MS = 60 * 1000 };
-/* A poll that ends this long after a listing has begun after it, so it shows every revision that was uploaded. */
-enum { CATCH_UP_MS = 10 * 1000 };
 
 static const struct job check_job = {.command = "check-location", .stall_ms = CHECK_LIMIT_MS + 10 * 1000};
 
@@ -153,7 +151,7 @@ static void note_refusal(struct location_memory *memory, const struct iteration 
     set_warning(&memory->loss_warning, iteration, REASON_STORE_UNRESTORABLE, "BackupNotRestorable", &warning);
 }
 
-/* A cluster that has not changed since its last backup can be restored to any later time. */
+/* With continuous backup, a cluster that has not changed since can be restored to any later time. */
 static void note_finding(struct location_memory *memory, const struct iteration *iteration, bool is_idle)
 {
     const struct location_finding *finding = &memory->finding;
@@ -187,16 +185,18 @@ static void judge_finding(struct location_memory *memory, const struct iteration
     struct location_finding *finding = &memory->finding;
     uint64_t revision =
         iteration_is_serving_voter(iteration) ? cluster_view_revision(&iteration->usher->view, iteration->cluster) : 0;
+    enum tri is_ahead =
+        location_is_ahead(finding->revision, revision, iteration->quorum_read_at_ms - memory->found_at_ms);
 
-    memory->is_unjudged = revision > 0 && revision < finding->revision;
-    if (memory->is_unjudged && iteration->quorum_read_at_ms < memory->found_at_ms + CATCH_UP_MS)
-        return;
+    memory->is_unjudged = is_ahead == TRI_UNKNOWN;
     if (memory->is_unjudged)
+        return;
+    if (is_ahead == TRI_YES)
         snprintf(finding->refusal, sizeof finding->refusal,
                  "the backup has revision %" PRIu64 ", and the cluster only %" PRIu64, finding->revision, revision);
-    memory->status.ahead_of = memory->is_unjudged ? iteration->cluster : (struct cluster_id){0};
-    memory->is_unjudged = false;
-    note_finding(memory, iteration, revision == finding->revision);
+    memory->status.ahead_of = is_ahead == TRI_YES ? iteration->cluster : (struct cluster_id){0};
+    note_finding(memory, iteration,
+                 revision == finding->revision && iteration->usher->settings->snapshot_changes_ms > 0);
 }
 
 /* Write-only credentials are a normal setup, so this is no warning. A known loss stands until the next snapshot, and a
@@ -283,8 +283,10 @@ static bool follow_reports(struct location_memory *memory, const struct iteratio
 /* The continuous backup has the warning for this. It lasts even after the cluster has passed the backup's revision. */
 static void note_divergence(struct location_memory *memory, int64_t now_ms)
 {
+    if (memory->status.state != LOCATION_INCOMPLETE)
+        memory->status.checked_at_ms = now_ms;
     memory->status.state = LOCATION_INCOMPLETE;
-    memory->status.checked_at_ms = now_ms;
+    memory->status.oldest_s = memory->status.newest_s = 0;
     snprintf(memory->status.problem, sizeof memory->status.problem, "%s", reason_sentence(REASON_TIMELINE_DIVERGED));
 }
 

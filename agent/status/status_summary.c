@@ -337,7 +337,7 @@ static void print_changes(const struct display *display, const json_t *changes, 
 }
 
 /* An agent of efef1dad reports nothing about it. */
-static void print_location(const json_t *location, const struct summary_sink *sink)
+static void print_location(const json_t *location, bool is_continuous, const struct summary_sink *sink)
 {
     json_int_t revision = value_count(location, "revision");
     double age_s = value_seconds(location, "age_seconds");
@@ -359,7 +359,7 @@ static void print_location(const json_t *location, const struct summary_sink *si
     else if (json_is_object(location))
         summary_printf(sink, "location", TONE_PLAIN, "unverified: %s", problem != NULL ? problem : "not listed yet");
     if (oldest_s > 0 && newest_s > 0)
-        summary_printf(sink, "history", TONE_PLAIN, "restorable from %s to %s",
+        summary_printf(sink, "history", TONE_PLAIN, "%s from %s to %s", is_continuous ? "restorable" : "snapshots",
                        utc_time_text(oldest_s, UTC_RFC3339, oldest), utc_time_text(newest_s, UTC_RFC3339, newest));
 }
 
@@ -387,7 +387,8 @@ static void print_snapshots(const struct display *display, const json_t *status,
     if (json_is_object(json_object_get(snapshots, "changes")))
         print_changes(display, json_object_get(snapshots, "changes"), sink);
     if (json_is_object(last))
-        print_location(json_object_get(snapshots, "location"), sink);
+        print_location(json_object_get(snapshots, "location"), json_is_object(json_object_get(snapshots, "changes")),
+                       sink);
     print_snapshot_failures(display, status, sink);
 }
 

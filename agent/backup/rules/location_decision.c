@@ -9,6 +9,7 @@ enum {
     /* An operator's patience after granting the permission. Each denied request is an entry in an audit log. */
     FAILED_PAUSE_MAX_MS = 60 * 60 * 1000,
     DOUBLINGS_MAX = 16,
+    READ_MAX_MS = 10 * 1000, /* longer than the deadline of a poll */
 };
 
 static int64_t shorter(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -49,4 +50,12 @@ bool location_has_lost_history(const struct location_schedule *schedule, const s
         return false;
     return history->earlier_revision > 0 && history->revision > history->earlier_revision &&
            history->age_ms < promised_ms - schedule->snapshot_every_ms / 2;
+}
+
+/* A read that began before the listing may lack a revision that was uploaded in between. */
+enum tri location_is_ahead(uint64_t listed, uint64_t served, int64_t read_after_ms)
+{
+    if (served >= listed)
+        return TRI_NO;
+    return served > 0 && read_after_ms >= READ_MAX_MS ? TRI_YES : TRI_UNKNOWN;
 }

@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "usher/cluster/ids.h"
+
 struct location_schedule {
     int64_t snapshot_every_ms;
     int64_t changes_every_ms; /* 0 = off */
@@ -35,3 +37,7 @@ struct location_history {
 
 /* True if something has deleted history that the retention would have kept. */
 bool location_has_lost_history(const struct location_schedule *schedule, const struct location_history *history);
+
+/* Is the location's `listed` revision above the cluster's, as after a start from older volumes? `served` is that of the
+ * last linearizable read, or 0. That read ended `read_after_ms` after the listing. */
+enum tri location_is_ahead(uint64_t listed, uint64_t served, int64_t read_after_ms);

@@ -46,8 +46,8 @@
       "than the backup interval")                                                                                      \
     X(1226, STORE_UNRESTORABLE, "backup-not-restorable", "Snapshots",                                                  \
       "a restore from the backup location would not give this cluster's newest data",                                  \
-      "unless a gap is the cause, set another location (chart: snapshots.to), and keep this one: it may have writes "  \
-      "that the cluster lost (docs/disaster-recovery.md, A backup has two histories)")                                 \
+      "for a gap, take a snapshot. Otherwise set another location (chart: snapshots.to), and keep this one: it may "   \
+      "have writes that the cluster lost (docs/disaster-recovery.md, A backup has two histories)")                     \
     X(1227, STORE_NOT_PRUNED, "retention-failed", "Snapshots", "not all old backups were deleted",                     \
       "correct the error that the message reports. The next snapshot continues the deletion")                          \
     X(1228, STORE_OLD_NAME, "from-cluster-outdated", "Snapshots",                                                      \

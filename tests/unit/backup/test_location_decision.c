@@ -61,11 +61,54 @@ static void intervals_start_at_the_time_of_day(void **state)
     assert_false(schedule_is_due_at(&late, 24 * HOUR_MS, 150, half_past_two_s - 1)); /* another clock is ahead */
 }
 
+static void only_a_later_read_shows_that_the_backup_is_ahead(void **state)
+{
+    (void)state;
+    assert_int_equal(location_is_ahead(5, 5, -1), TRI_NO);
+    assert_int_equal(location_is_ahead(5, 4, 9999), TRI_UNKNOWN);
+    assert_int_equal(location_is_ahead(5, 4, 10000), TRI_YES);
+    assert_int_equal(location_is_ahead(5, 0, 10000), TRI_UNKNOWN);
+}
+
+static void history_is_lost_if_it_is_shorter_than_promised(void **state)
+{
+    static const struct {
+        struct location_history history;
+        bool is_lost;
+    } rows[] = {
+        {{5, 6, 21 * HOUR_MS - 1, 24 * HOUR_MS, 0}, true},
+        {{5, 6, 21 * HOUR_MS, 24 * HOUR_MS, 0}, false},
+        {{5, 6, 0, 24 * HOUR_MS, 3}, true},
+        {{5, 6, 0, 0, 3}, false},
+        {{5, 6, 0, 0, 0}, true},
+        {{5, 6, 3 * HOUR_MS, 0, 0}, false},
+        {{5, 5, 0, 0, 0}, false},
+        {{0, 6, 0, 0, 0}, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        if (location_has_lost_history(&usual, &rows[i].history) != rows[i].is_lost)
+            fail_msg("row %zu", i);
+}
+
+static void a_repair_counts_for_two_intervals_and_a_listing(void **state)
+{
+    (void)state;
+    assert_true(location_is_recent(&usual, 12 * HOUR_MS + 5 * MINUTE_MS - 1));
+    assert_false(location_is_recent(&usual, 12 * HOUR_MS + 5 * MINUTE_MS));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(listings_follow_the_shorter_interval), cmocka_unit_test(denied_listings_become_hourly),
-        cmocka_unit_test(any_member_repairs_an_empty_location), cmocka_unit_test(repeated_repairs_back_off),
+        cmocka_unit_test(listings_follow_the_shorter_interval),
+        cmocka_unit_test(denied_listings_become_hourly),
+        cmocka_unit_test(any_member_repairs_an_empty_location),
+        cmocka_unit_test(repeated_repairs_back_off),
+        cmocka_unit_test(only_a_later_read_shows_that_the_backup_is_ahead),
+        cmocka_unit_test(history_is_lost_if_it_is_shorter_than_promised),
+        cmocka_unit_test(a_repair_counts_for_two_intervals_and_a_listing),
         cmocka_unit_test(intervals_start_at_the_time_of_day),
     };
     return cmocka_run_group_tests_name("location_decision", tests, NULL, NULL);
