@@ -190,13 +190,7 @@ uint64_t snapshot_time_now(void) { return snapshot_time_from_unix(time(NULL)); }
 
 int64_t snapshot_time_to_unix(uint64_t digits)
 {
-    struct tm utc = {.tm_year = (int)(digits / 10000000000 % 10000) - 1900,
-                     .tm_mon = (int)(digits / 100000000 % 100) - 1,
-                     .tm_mday = (int)(digits / 1000000 % 100),
-                     .tm_hour = (int)(digits / 10000 % 100),
-                     .tm_min = (int)(digits / 100 % 100),
-                     .tm_sec = (int)(digits % 100)};
-    time_t time_s = timegm(&utc);
+    int64_t time_s = backup_time_s(digits);
 
     return time_s > 0 ? time_s : 0;
 }
