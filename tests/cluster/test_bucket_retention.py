@@ -126,3 +126,21 @@ def test_the_status_shows_a_retention_that_fails(bed, s3):  # noqa: F811
     assert "s3:DeleteObject" in warnings_of(pod)
     del s3.objects["backups"][min(old)]
     wait_until(lambda: not is_failing() and "s3:DeleteObject" not in warnings_of(pod), "the next retention succeeds")
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_retention_keeps_up_with_a_segment_each_second_at_100_ms_a_request(aged, s3):  # noqa: F811
+    """A scheduled run has at least a sixteenth of the interval, so it must delete 16 segments a second."""
+    def answer_late(handler):
+        time.sleep(0.1)
+        handler.answer(204)
+    (snapshot, expired), count = aged, 800
+    s3.page = 1000
+    s3.objects["backups"] |= {f"{min(expired).rsplit('-', 1)[0]}-{stamp(16 + number / 1000)}.gz": b"old" for number in range(count)}
+    s3.faults += [("DELETE", answer_late)] * count
+    began = time.monotonic()
+    assert snapshot()[0].returncode == 0 and not s3.faults
+    rate = count / (time.monotonic() - began)
+    print(f"{rate:.0f} deletes a second")
+    assert rate > 16
