@@ -176,6 +176,8 @@ static struct held find_held(const struct snapshot_retention *retention, const s
 static bool supersedes(const struct snapshot_retention *retention, const struct snapshot_name *later,
                        const struct snapshot_name *earlier)
 {
+    if (later->is_truncated && !earlier->is_truncated)
+        return false;
     if (cluster_id_equals(later->cluster, earlier->cluster))
         return later->revision >= earlier->revision;
     return !is_current(retention, earlier->cluster) &&
