@@ -597,7 +597,7 @@ def test_notes_warn_while_plaintext_is_kept(notes, which, exposure):
 @pytest.mark.parametrize("base", ["", "https://git.example.com/etcd-usher/", "https://git.example.com/etcd-usher"])
 def test_every_alert_links_to_its_section_of_the_manual(base):
     found = charts.objects("--set", f"metrics.enabled=true,metrics.prometheusRule.enabled=true,metrics.prometheusRule.runbookBaseUrl={base}",
-                           "--set", "snapshots.every=6h,snapshots.to=s3://backups/etcd,snapshots.changes=10s,snapshots.s3.secretName=s3")
+                           "--set", "snapshots.every=6h,snapshots.to=s3://backups/etcd,snapshots.changes=10s,snapshots.s3.secretName=s3,restoreTest.enabled=true")
     rules = charts.only(found, "PrometheusRule")["spec"]["groups"][0]["rules"]
     with open(os.path.join(charts.ROOT, "docs", "monitoring.md"), encoding="utf-8") as page:
         headings = re.findall(r"^#+ (Etcd\w+)$", page.read(), re.M)

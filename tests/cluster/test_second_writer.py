@@ -248,3 +248,21 @@ def test_a_revision_that_a_restore_gave_up_and_that_was_written_again_needs_a_na
     assert restore(flag).outcome == (3, "target-ambiguous")
     assert restore(flag, "--from-cluster", Cluster.of(pod).id).outcome == COMPLETE
     assert read_keys(pod.client) & {"a", "current"} == {"current"}
+
+
+@pytest.mark.one_version
+def test_a_cluster_without_snapshots_links_its_neighbours_also_for_an_older_agent(bed, deploy, s3):  # noqa: F811
+    site = deploy(bed.set(1), api_address=bed.address(201), env={"USHER_SNAPSHOT_EVERY": "6h", "USHER_SNAPSHOT_TO": LOCATION, **s3.env(KEY)}).start()
+    wait_until(lambda: "snapshot" in site.record, "the first snapshot")
+    site.location = LOCATION
+    write_and_save(site, site, "customer")
+    s3.room = -1
+    for _ in range(2):
+        assert site.kubectl.usher("restore", "--from", LOCATION, "--again", "--yes").outcome == COMPLETE
+    s3.room = None
+    cluster = Cluster.of(site.pods[0]).id
+    wait_until(lambda: cluster in json.dumps(site.record["snapshot"]), "the last cluster's snapshot", 120)
+    assert [name for name in list(s3.objects["backups"]) if "-19700101T" in name]
+    for program in USHER, programs_of("402abd4c") / "etcd-usher":
+        done = subprocess.run([program, "snapshot", LOCATION, "--check"], env=s3.env(KEY), capture_output=True, text=True, timeout=60)
+        assert done.returncode == 0 and f"{cluster}.db" in done.stdout and "warning" not in done.stdout, done

@@ -216,3 +216,23 @@ def test_rotated_s3_credentials_are_used_without_a_restart(lab, namespace, s3_ur
     set_s3_credentials(release, WRITER)
     next_snapshot(release)
     assert release.uids() == before and release.restarts("etcd-0", "usher") == 0
+
+
+@pytest.mark.slow
+def test_a_new_release_waits_for_the_name_of_a_cluster(town, namespace, s3_url):
+    """Two unrelated releases have used one backup location."""
+    def etcdctl(release, *arguments):
+        return release.kubectl("exec", f"{release.name}-0", "-c", "etcd", "--", "etcdctl", *arguments)
+    wanted, stranger, recovered = (Release(town, namespace, name, plain=True) for name in ("etcd-a", "etcd-b", "etcd-c"))
+    wanted.kubectl("create", "secret", "generic", "s3", f"--from-literal=AWS_ACCESS_KEY_ID={KEY[0]}", f"--from-literal=AWS_SECRET_ACCESS_KEY={KEY[1]}")
+    location, bucket = "s3://backups/shared", f"--set=snapshots.s3.secretName=s3,snapshots.s3.endpoint={s3_url}"
+    for release in (wanted, stranger):
+        etcdctl(release.install(1, bucket), "put", "owner", release.name)
+        release.kubectl("exec", f"{release.name}-0", "-c", "usher", "--", "etcd-usher", "snapshot", location)
+    cluster = f"{json.loads(etcdctl(wanted, 'get', 'owner', '-w', 'json'))['header']['cluster_id']:x}"
+
+    recovered.helm("install", 1, bucket, f"--set=restore.from={location}")
+    town.wait(lambda: cluster in recovered.log("etcd-c-0", "usher"), "the agent lists the candidates", 120, 1)
+    recovered.helm("upgrade", 1, bucket, f"--set=restore.from={location},restore.fromCluster={cluster}")
+    recovered.delete_pod("etcd-c-0")
+    assert etcdctl(recovered, "get", "owner", "--print-value-only").strip() == wanted.name
