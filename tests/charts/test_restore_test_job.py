@@ -43,7 +43,8 @@ def test_a_rehearsal_has_no_test_and_a_long_name_fits():
     assert len(charts.only(charts.objects(*ENABLED, release="r" * 50), "CronJob")["metadata"]["name"]) == 52
 
 
-@pytest.mark.parametrize("values, named", [("snapshots.to=", "needs snapshots.to"), (f"snapshots.recipients={{{RECIPIENT}}}", "restoreTest.decryptionKeySecret"),
+@pytest.mark.parametrize("values, named", [("snapshots.to=", "needs snapshots.to"),
+                                           (f"snapshots.recipients={{{RECIPIENT}}}", "restoreTest.decryptionKeySecret"),
                                            ("restoreTest.decryptionKeySecret=AGE-SECRET-KEY-1ABC", "is a private key"),
                                            ("restoreTest.schedule=24h", "restoreTest.schedule"), ("restoreTest.timeout=soon", "restoreTest.timeout")])
 def test_wrong_values_are_named(values, named):

@@ -32,7 +32,8 @@ class RestoreTest:
         self.data.mkdir()
         self.plan.mkdir()
         variables = {**member.env_extra, **(env or {}), "USHER_PLAN_DIR": str(self.plan)}
-        listeners = [f"--listen-peer-urls=http://{self.ip}:2380", f"--listen-client-urls=http://{self.ip}:2379", f"--advertise-client-urls=http://{self.ip}:2379"]
+        listeners = [f"--listen-peer-urls=http://{self.ip}:2380", f"--listen-client-urls=http://{self.ip}:2379",
+                     f"--advertise-client-urls=http://{self.ip}:2379"]
         inherited = [re.sub(rf"{re.escape(member.ip)}:", f"{self.ip}:", flag) for flag in member.etcd_flags]
         self.launcher = Process([LAUNCHER, "test-restore", member.bed.etcd_of(member.version), *listeners, *inherited, *etcd_flags],
                                 self.folder / "etcd.log", variables)

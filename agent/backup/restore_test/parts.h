@@ -20,12 +20,14 @@ struct restore_test {
     uint64_t revision;         /* that the backup has restored */
 };
 
-/* -- restore_test.c -- */
+/* -- parts.c -- */
+/* True after a signal, or at --timeout; it then sets err. `self` is the struct admin_command. */
+bool restore_test_is_over(void *self, struct usher_error *err);
 /* Sets the result's reason, and makes it the error. Returns false. */
 bool restore_test_fail(struct restore_test *test, enum reason reason, struct usher_error *err);
 /* The same, with the present error as the evidence. Its advice is dropped, because that is for a real restore. */
 bool restore_test_blame(struct restore_test *test, enum reason reason, struct usher_error *err);
-/* Waits. Returns false after a signal, or at --timeout. */
+/* Waits. Returns false if the test is over. */
 USHER_MUST_CHECK bool restore_test_sleep(const struct restore_test *test, int64_t ms, struct usher_error *err);
 
 /* -- recovery_fetch.c -- */
