@@ -78,11 +78,22 @@ bool lineage_add_marker(struct lineage *lineage, const struct lineage_marker *ma
         return false;
     (void)cluster_origin_merge(&entry->origin, &marker->origin);
     entry->restored_at_s = later(entry->restored_at_s, later(marker->origin.restored_at_s, marker->replaced_at_s));
+    if (marker->stored_s > 0 && (entry->marked_s == 0 || marker->stored_s < entry->marked_s))
+        entry->marked_s = marker->stored_s;
     entry->is_marked_as_copy |= marker->is_copy;
     return true;
 }
 
 /* --- the judgement ------------------------------------------------------------------------------------------------ */
+/* A restore that is dated in the future would hide all that its parent saves until then. */
+static void date_restore(struct lineage_cluster *cluster)
+{
+    if (cluster->marked_s == 0)
+        return;
+    cluster->restored_at_s = earlier(cluster->restored_at_s, cluster->marked_s);
+    cluster->origin.restored_at_s = earlier(cluster->origin.restored_at_s, cluster->marked_s);
+}
+
 /* A snapshot does not tell when its revision was written: a lost site that returns saves changes that are days old.
  * No change is earlier than a lower revision, or than its cluster, whatever its clock said. */
 static void date_last_change(struct lineage_cluster *cluster)
@@ -233,6 +244,7 @@ void lineage_judge(struct lineage *lineage)
     const struct lineage_cluster *end = lineage->of + lineage->count;
 
     for (struct lineage_cluster *one = lineage->of; one < end; one++) {
+        date_restore(one);
         date_last_change(one);
         link_origin(lineage, one);
     }

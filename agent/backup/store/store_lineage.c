@@ -104,8 +104,10 @@ static bool add_marker(void *self, const struct folder_item *item, struct usher_
 {
     struct lineage_marker marker;
 
-    return item->is_folder || !marker_name_read(item->name, &marker) || lineage_add_marker(self, &marker) ||
-           refuse_too_many(err);
+    if (item->is_folder || !marker_name_read(item->name, &marker))
+        return true;
+    marker.stored_s = folder_item_stored_s(item);
+    return lineage_add_marker(self, &marker) || refuse_too_many(err);
 }
 
 static bool add_to_lineage(const struct store *store, const struct timeline *timeline)

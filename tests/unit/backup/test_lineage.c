@@ -2,7 +2,7 @@
  *
  * A location is a list of words. "p5@100" is a snapshot of cluster p with revision 5 at time 100, and "p+5@100" is a
  * segment. "r<p@200" says that r was restored from the backup of p at 200, and "r<p@200!" that it was marked as a copy.
- * "q=p" says that q has replaced p. */
+ * "q=p" says that q has replaced p, and "q=p@200" when. "~150" after a marker is the store's date of it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,12 +21,15 @@ static struct cluster_id id(char letter) { return (struct cluster_id){(uint64_t)
 
 static void add_word(const char *word)
 {
-    const char *at = strchr(word, '@');
+    const char *at = strchr(word, '@'), *stored = strchr(word, '~');
     int64_t at_s = at != NULL ? strtoll(at + 1, NULL, 10) : 0;
     struct lineage_marker marker = {.cluster = id(word[0]), .is_copy = strchr(word, '!') != NULL};
 
-    if (word[1] == '=')
+    marker.stored_s = stored != NULL ? strtoll(stored + 1, NULL, 10) : 0;
+    if (word[1] == '=') {
         marker.origin.replaced = id(word[2]);
+        marker.replaced_at_s = at_s;
+    }
     if (word[1] == '<')
         marker.origin = (struct cluster_origin){.source = id(word[2]), .restored_at_s = at_s};
     if (cluster_origin_is_known(&marker.origin))
@@ -70,6 +73,7 @@ static void a_history_is_chosen_or_left_to_the_user(void **state)
         {"both changed in one second", RECOVERED "p+6@300 r+10@300", 0, 0, 0},
         {"the parent was restored in place", RECOVERED "q=p q7@300 q+8@301", 0, 0, 'q'},
         {"an older agent has seen the fork", RECOVERED "r<p@200!", 0, 0, 0},
+        {"the child's clock was ahead", "p5@100 r<p@900~400 r<p@900~200 r<p@900~500 r<p@900 r9@201 p+6@300", 0, 0, 'p'},
         {"the fork was ended", "r<p@200! r9@201", 0, 0, 'r'},
         {"two recoveries", RECOVERED "s<p@300 s9@301 s+10@400", 0, 0, 0},
         {"a stranger", "p5@100 z50@200", 0, 0, 0},

@@ -16,6 +16,7 @@ struct lineage_marker {
     struct cluster_origin origin;
     bool is_copy; /* an agent has seen the parent run after the restore. Only agents up to 402abd4c write this */
     int64_t replaced_at_s; /* of origin.replaced. Only the set record knows it; 0 = unknown */
+    int64_t stored_s;      /* the store's own date of the file; 0 = unknown */
 };
 
 /* A snapshot or a segment. */
@@ -30,6 +31,7 @@ struct lineage_cluster {
     struct cluster_id id;
     struct cluster_origin origin; /* unknown = it has no marker */
     int64_t restored_at_s;        /* 0 = unknown */
+    int64_t marked_s;             /* when the store received its first marker; 0 = unknown */
     bool is_marked_as_copy, has_files;
     uint64_t oldest, newest;             /* the revisions of its files */
     int64_t first_write_s, last_write_s; /* the times of its files */
