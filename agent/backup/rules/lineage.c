@@ -123,7 +123,8 @@ static void infer_source(struct lineage *lineage, struct lineage_cluster *cluste
             (previous == NULL || one->last_write_s > previous->last_write_s))
             previous = one;
     if (previous == NULL || previous->last_write_s > cluster->first_write_s ||
-        cluster->oldest / USUAL_BUMP != previous->newest / USUAL_BUMP + 1)
+        cluster->oldest / USUAL_BUMP != previous->newest / USUAL_BUMP + 1 ||
+        cluster->oldest < previous->newest + USUAL_BUMP)
         return;
     cluster->source = previous;
     cluster->left_source_s = cluster->first_write_s;
