@@ -6,7 +6,7 @@ import pytest
 from bed.bed import built_tool
 from bed.client import read_keys
 from bed.process import wait_until
-from bed.restore import COMPLETE, deploy_fixture, put  # noqa: F401
+from bed.restore import COMPLETE, Cluster, deploy_fixture, put  # noqa: F401
 from s3_server import KEY
 from test_backup_histories import next_second, take_snapshot, write
 from test_continuous_backup import LOCATION, SETTINGS, await_backup, plain_pods, s3  # noqa: F401
@@ -107,3 +107,21 @@ def test_a_recovered_cluster_without_uploads_refuses_a_time_of_its_own(bed, depl
     put(site.pods[0], "after-the-recovery")
     done = site.kubectl.usher("restore", "--from", LOCATION, "--to-time", f"{next_second():%FT%TZ}", "--yes")
     assert done.code == 3 and "after-the-recovery" in read_keys(site.pods[0].client), done.output
+
+
+def test_a_time_before_a_recovery_never_selects_a_successor_whose_clock_was_behind(bed):
+    lost, folder = start(bed)
+    wanted, parent = put(lost, "good"), Cluster.of(lost).id
+    await_backup([lost], wanted)
+    flag = f"--to-time={next_second():%FT%TZ}"
+    next_second()
+    await_backup([lost], put(lost, "mistake"))
+    lost.stop()
+    set_clock(bed, -7200)
+    pod, = plain_pods(bed, folder, 1, "east")
+    pod.env_extra |= lost.env_extra | {"USHER_RESTORE_FROM": f"file:{folder}"}
+    await_backup([pod.start_and_wait()])
+    set_clock(bed, 0)
+    await_backup([pod])
+    assert write(bed, folder, flag)["reason"] == "target-ambiguous"
+    assert write(bed, folder, flag, f"--from-cluster={parent}")["revision"] == wanted

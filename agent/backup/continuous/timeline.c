@@ -97,10 +97,22 @@ static bool scan_for_time(struct backup *backup, struct usher_error *err)
     return moment.is_confirmed || accept_end(backup, err);
 }
 
+/* The side of a split brain that was given up has files from after the restore, and retention holds them longer. */
+static bool is_time_of_successor(const struct backup *backup)
+{
+    const struct store *store = backup->request.store;
+
+    return !backup->is_single && !backup->shows_times &&
+           cluster_id_differs(backup->goal.cluster, store->choice.head->id) &&
+           lineage_was_replaced(store->lineage, backup->goal.cluster, backup->request.target.time_ms / 1000);
+}
+
 static bool resolve_time(struct backup *backup, struct usher_error *err)
 {
     const struct timeline_goal *goal = &backup->goal;
 
+    if (is_time_of_successor(backup))
+        return backup_refuse_between_clusters(backup, err);
     if (!backup_list_time(backup, err) || !scan_for_time(backup, err))
         return false;
     return !timeline_may_be_after(&backup->timeline, goal->cluster, goal->revision, goal->time) ||

@@ -232,7 +232,7 @@ bool backup_refuse_between_clusters(struct backup *backup, struct usher_error *e
     usher_error_seen(
         err,
         "the backup of cluster %" PRIx64
-        " ends at %s. It may have been replaced since, and its successor has no backup of that time",
+        " ends at %s. It may have been replaced by then, and its successor has no backup of that time",
         backup->goal.cluster.value,
         utc_time_text(timeline_extent_of(&backup->timeline, backup->goal.cluster).ended_s, UTC_RFC3339, time));
     usher_error_next(err,

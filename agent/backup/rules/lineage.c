@@ -384,6 +384,16 @@ bool lineage_was_current(const struct lineage *lineage, struct cluster_id ancest
     return false;
 }
 
+bool lineage_was_replaced(const struct lineage *lineage, struct cluster_id ancestor, int64_t at_s)
+{
+    for (const struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++) {
+        int64_t by_s = one->restored_at_s > 0 ? one->restored_at_s : one->marked_s;
+        if (one->selected_until_s > 0 && by_s > 0 && by_s < at_s && cluster_id_equals(one->origin.replaced, ancestor))
+            return true;
+    }
+    return false;
+}
+
 /* --- what the set record knows ------------------------------------------------------------------------------------ */
 size_t lineage_recorded_restores(const struct set_record *record, struct cluster_id cluster,
                                  struct lineage_marker out[FORGOTTEN_MAX])

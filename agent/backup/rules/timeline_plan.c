@@ -210,7 +210,7 @@ struct cluster_id timeline_parallel_past(const struct timeline *timeline, const 
 
     for (struct timeline_extent one = {0}; timeline_next_cluster(timeline, &one);)
         if (cluster_id_differs(one.cluster, chosen) && one.began_s <= time_s &&
-            lineage_was_current(lineage, one.cluster, time_s) && lineage_was_current(lineage, chosen, time_s))
+            lineage_was_current(lineage, one.cluster, time_s))
             return one.cluster;
     return (struct cluster_id){0};
 }

@@ -134,6 +134,20 @@ static void a_history_has_its_source_only_up_to_the_restore(void **state)
     assert_int_equal(lineage_choose(&lineage, (struct lineage_reader){.own = id('r')}).head->id.value, 'p');
 }
 
+static void a_replaced_cluster_has_no_time_after_the_restore(void **state)
+{
+    (void)state;
+    list("p5@100 p+9@900 q=p@200~250 q6@300 r=q~400 r7@500 s=r s8@600 x=s@700");
+    lineage_select(&lineage, id('s'));
+    assert_false(lineage_was_replaced(&lineage, id('p'), 200));
+    assert_true(lineage_was_current(&lineage, id('p'), 200));
+    assert_true(lineage_was_replaced(&lineage, id('p'), 201));
+    assert_false(lineage_was_current(&lineage, id('p'), 201));
+    assert_true(lineage_was_replaced(&lineage, id('q'), 401));
+    assert_false(lineage_was_replaced(&lineage, id('r'), 900));
+    assert_false(lineage_was_replaced(&lineage, id('s'), 900));
+}
+
 static void a_copy_is_a_cluster_whose_source_went_on(void **state)
 {
     static const char *const rows[][2] = {
@@ -213,6 +227,7 @@ int main(void)
         cmocka_unit_test(a_history_is_chosen_or_left_to_the_user),
         cmocka_unit_test(only_a_reader_outside_any_cluster_takes_the_parent_at_a_fork),
         cmocka_unit_test(a_history_has_its_source_only_up_to_the_restore),
+        cmocka_unit_test(a_replaced_cluster_has_no_time_after_the_restore),
         cmocka_unit_test(a_copy_is_a_cluster_whose_source_went_on),
         cmocka_unit_test(only_a_restore_gives_the_record_an_origin),
         cmocka_unit_test(marker_names_are_a_stored_format),

@@ -96,6 +96,8 @@ struct lineage_choice lineage_choose(const struct lineage *lineage, struct linea
 void lineage_select(struct lineage *lineage, struct cluster_id head);
 /* True if the selected history is known to have left `ancestor` no earlier than `at_s`. */
 bool lineage_was_current(const struct lineage *lineage, struct cluster_id ancestor, int64_t at_s);
+/* True if a restore in place is known to have replaced `ancestor` before `at_s`, in the selected history. */
+bool lineage_was_replaced(const struct lineage *lineage, struct cluster_id ancestor, int64_t at_s);
 
 /* --- what the set record knows --- */
 /* The origin of `cluster` if the record shows that a restore created it; else unknown. */
