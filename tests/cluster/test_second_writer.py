@@ -266,3 +266,19 @@ def test_a_cluster_without_snapshots_links_its_neighbours_also_for_an_older_agen
     for program in USHER, programs_of("402abd4c") / "etcd-usher":
         done = subprocess.run([program, "snapshot", LOCATION, "--check"], env=s3.env(KEY), capture_output=True, text=True, timeout=60)
         assert done.returncode == 0 and f"{cluster}.db" in done.stdout and "warning" not in done.stdout, done
+
+
+@pytest.mark.one_version
+def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, deploy):
+    lost = start_production(bed, deploy)
+    lost.lose_nodes(*lost.pods)
+    site = start_from_backup(bed, deploy, lost, "recovered")
+    write_and_save(lost, site, "after-the-recovery")
+    recovery = Cluster.of(site.pods[0]).id
+    site.scale_to_zero()
+    lost.replace_volumes(*lost.pods)
+    wait_until(lambda: lost.pods[0].probe("/status?own")[1], "the agent responds")
+    refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes")
+    assert refused.code == 3 and recovery in refused.output, refused.output
+    assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--yes").outcome == COMPLETE
+    assert "after-the-recovery" in read_keys(lost.pods[0].client)

@@ -127,6 +127,7 @@ static struct timeline_choice choose_for_revision(const struct backup *backup)
                                            .is_named = cluster_id_is_known(request->store->reader.named),
                                            .is_own = backup->result.is_own_history,
                                            .prefers_own = request->prefers_own_cluster,
+                                           .own_start = request->own_start,
                                            .own_revision = request->own_revision};
 
     return target_choose_cluster(&backup->timeline, &target);

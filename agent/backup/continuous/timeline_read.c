@@ -73,6 +73,19 @@ static bool confirm_parent(struct backup *backup, struct usher_error *err)
                             choice->head->id.value);
 }
 
+/* A lost site that returns without its volumes must not silently drop the writes of the cluster that recovered it. */
+static bool confirm_own(struct backup *backup, struct usher_error *err)
+{
+    struct store *store = backup->request.store;
+
+    if (!backup->request.may_be_given_up || !backup->result.is_own_history || backup_has_target(backup) ||
+        cluster_id_is_known(store->reader.named) || !store->choice.head->is_continued)
+        return true;
+    store_ask_for_cluster(store, (struct cluster_id){0}, err);
+    return usher_error_seen(err, "; this cluster, %" PRIx64 ", has saved nothing since another was restored from it",
+                            store->reader.own.value);
+}
+
 bool backup_open(struct backup *backup, struct usher_error *err)
 {
     struct store *store = backup->request.store;
@@ -99,7 +112,7 @@ bool backup_open(struct backup *backup, struct usher_error *err)
         return false;
     if (backup->timeline.snapshot_count == 0)
         return usher_error_set(err, "the snapshots in %s were deleted just now", store->fetched);
-    return confirm_parent(backup, err);
+    return confirm_parent(backup, err) && confirm_own(backup, err);
 }
 
 void backup_find_continuation(struct backup *backup)

@@ -8,6 +8,8 @@ struct timeline_choice target_choose_cluster(const struct timeline *timeline, co
     struct timeline_choice choice =
         timeline_choose_by_revision(timeline, revision, is_preferred ? target->head : (struct cluster_id){0});
 
+    if (newest == 0) /* it has no backup yet */
+        newest = target->own_start;
     if (newest == 0 || newest >= revision || cluster_id_equals(choice.cluster, target->head))
         return choice;
     if (!target->is_named && (!target->is_own || target->own_revision < revision))

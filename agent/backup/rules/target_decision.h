@@ -10,6 +10,7 @@ struct revision_target {
     bool is_own;            /* `head` is the reader's cluster */
     bool prefers_own;       /* it wins against an ancestor that had the same revision */
     uint64_t own_revision;  /* that the reader's cluster has reached; 0 = unknown */
+    uint64_t own_start;     /* the revision at which a restore has started it; 0 = unknown */
 };
 
 struct timeline_choice target_choose_cluster(const struct timeline *timeline, const struct revision_target *target);

@@ -298,6 +298,9 @@ static void a_revision_that_is_not_saved_yet_may_be_the_running_clusters(void **
         {{.revision = 21, .is_own = true, .own_revision = 30}, 'b', 0},
         {{.revision = 15, .is_own = true, .own_revision = 15, .prefers_own = true}, 'b', 0},
         {{.revision = 15, .is_named = true}, 'b', 0},
+        {{.revision = 15, .head = {'c'}, .is_own = true, .own_revision = 16}, 'a', 0},
+        {{.revision = 15, .head = {'c'}, .is_own = true, .own_revision = 16, .own_start = 15}, 'a', 0},
+        {{.revision = 15, .head = {'c'}, .is_own = true, .own_revision = 16, .own_start = 14}, 'a', 'c'},
     };
 
     (void)state;
@@ -305,7 +308,8 @@ static void a_revision_that_is_not_saved_yet_may_be_the_running_clusters(void **
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct revision_target target = rows[i].target;
         struct timeline_choice choice;
-        target.head.value = 'b';
+        if (!cluster_id_is_known(target.head))
+            target.head.value = 'b';
         choice = target_choose_cluster(&timeline, &target);
         if ((char)choice.cluster.value != rows[i].cluster || (char)choice.rival.value != rows[i].rival)
             fail_msg("row %zu", i);
