@@ -125,6 +125,10 @@ static void add_cluster(const struct backup *backup, struct cluster_id cluster, 
     const struct timeline_snapshot *base = timeline_plan(&backup->timeline, &goal).base;
     char location[STORE_TEXT_BYTES] = "none", time[UTC_TIME_BYTES];
 
+    if (extent.newest == 0) {
+        usher_error_seen(err, "cluster %" PRIx64 " can be named once it has a snapshot", cluster.value);
+        return;
+    }
     if (base != NULL)
         backup_locate(backup, base, location);
     usher_error_seen(err, "cluster %" PRIx64 " ends with revision %" PRIu64 " at %s (snapshot: %s)", cluster.value,

@@ -85,7 +85,8 @@ bool lineage_add_marker(struct lineage *lineage, const struct lineage_marker *ma
 }
 
 /* --- the judgement ------------------------------------------------------------------------------------------------ */
-/* A restore that is dated in the future would hide all that its parent saves until then. */
+/* A restore that is dated in the future would hide all that its parent saves until then. The store's clock may be the
+ * wrong one, so the cluster's last change keeps the later date, and a new cluster asks. */
 static void date_restore(struct lineage_cluster *cluster)
 {
     if (cluster->marked_s == 0)
@@ -245,8 +246,8 @@ void lineage_judge(struct lineage *lineage)
     const struct lineage_cluster *end = lineage->of + lineage->count;
 
     for (struct lineage_cluster *one = lineage->of; one < end; one++) {
-        date_restore(one);
         date_last_change(one);
+        date_restore(one);
         link_origin(lineage, one);
     }
     for (struct lineage_cluster *one = lineage->of; one < end; one++)

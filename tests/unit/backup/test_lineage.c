@@ -73,7 +73,7 @@ static void a_history_is_chosen_or_left_to_the_user(void **state)
         {"both changed in one second", RECOVERED "p+6@300 r+10@300", 0, 0, 0},
         {"the parent was restored in place", RECOVERED "q=p q7@300 q+8@301", 0, 0, 'q'},
         {"an older agent has seen the fork", RECOVERED "r<p@200!", 0, 0, 0},
-        {"the child's clock was ahead", "p5@100 r<p@900~400 r<p@900~200 r<p@900~500 r<p@900 r9@201 p+6@300", 0, 0, 'p'},
+        {"the child's clock was ahead", "p5@100 r<p@900~400 r<p@900~200 r<p@900~500 r<p@900 r9@201 p+6@300", 0, 0, 0},
         {"the fork was ended", "r<p@200! r9@201", 0, 0, 'r'},
         {"two recoveries", RECOVERED "s<p@300 s9@301 s+10@400", 0, 0, 0},
         {"a stranger", "p5@100 z50@200", 0, 0, 0},
