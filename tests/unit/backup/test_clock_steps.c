@@ -155,6 +155,9 @@ static void retention_deletes_only_what_has_expired_by_both_clocks(void **state)
     expect_deletes(&retention, names, "xx..");
     retention.pause_max_s = 100;
     expect_deletes(&retention, names, "x...");
+    for (size_t i = 0; i < FILES_MAX; i++) /* the member's clock was behind, and has been corrected */
+        names[i].stored_s = names[3].stored_s;
+    expect_deletes(&retention, names, "x...");
     retention.pause_max_s = 0;
     names[3].stored_s = DAY_S + 350;
     expect_deletes(&retention, names, "....");
