@@ -280,5 +280,5 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
     wait_until(lambda: lost.pods[0].probe("/status?own")[1], "the agent responds")
     refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes")
     assert refused.code == 3 and recovery in refused.output, refused.output
-    assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--yes").outcome == COMPLETE
+    assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--allow-older", "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(lost.pods[0].client)
