@@ -140,12 +140,14 @@ static bool find_last_changes(struct pruning *pruning, const struct name_list *l
 }
 
 /* --- markers --- */
-/* The newest of each kind always stays, because it links the cluster's successors with its ancestors. */
+/* The newest of each kind always stays, because it links the cluster's successors with its ancestors. The first stays
+ * too, because it dates the restore. */
 struct marker_sweep {
     struct pruning *pruning;
     struct cluster_id cluster;
     int64_t until_s;                    /* deletes its markers up to this time */
     char expired[3][MARKER_NAME_BYTES]; /* by kind: deleted once a later one is listed; "" = none */
+    bool has_first;
 };
 
 static bool visit_marker(void *self, const struct folder_item *item, struct usher_error *err)
@@ -156,6 +158,10 @@ static bool visit_marker(void *self, const struct folder_item *item, struct ushe
 
     if (item->is_folder || !marker_name_read(item->name, &marker) || !cluster_id_equals(marker.cluster, sweep->cluster))
         return true;
+    if (!sweep->has_first) {
+        sweep->has_first = true;
+        return true;
+    }
     expired = sweep->expired[marker.is_copy ? 2 : cluster_id_is_known(marker.origin.source) ? 1 : 0];
     if (strcmp(item->name, expired) < 0) /* the server does not sort */
         return enqueue(sweep->pruning, LINEAGE_FOLDER, item->name, err);
