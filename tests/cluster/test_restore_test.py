@@ -160,6 +160,26 @@ def test_a_damaged_snapshot_fails_even_with_a_correct_checksum(bed, folder):
 
 @pytest.mark.slow
 @pytest.mark.one_version
+def test_a_corrupt_member_does_not_confirm_its_own_snapshot(bed, folder):
+    pods, location = bed.grow(bed.set(3, leave="asked")), {"USHER_SNAPSHOT_TO": f"file:{folder}"}
+    call(pods[0].client, "/v3/kv/put", {"key": b64(b"account"), "value": b64(b"balance=100")})
+    intact = take_snapshot(pods[0], folder)
+    test = RestoreTest(pods[0], env=location)
+    assert test.result()["ok"]
+    first, second = re.findall(r"live cluster from http://(\S+)", test.agent.tail())
+    assert first != second
+    corrupt, = (pod for pod in pods if pod.client == first)
+    corrupt.stop()
+    database = corrupt.data / "member/snap/db"
+    database.write_bytes(database.read_bytes().replace(b"balance=100", b"balance=900"))
+    corrupt.start_and_wait()
+    intact.unlink()
+    subprocess.run([USHER, "snapshot", f"file:{folder}", corrupt.name, f"--endpoints=http://{first}"], timeout=120, check=True)
+    assert_fails(RestoreTest(pods[0], env=location), "differs")
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
 @pytest.mark.parametrize("index, reason, cause", [(-2, "unreadable", "gap"), (-1, "behind", "when the test began")])
 def test_a_missing_segment_fails(bed, folder, index, reason, cause):
     pod = start_member(bed, folder, SETTINGS)
