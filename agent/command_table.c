@@ -341,7 +341,8 @@ const struct command command_table[] = {
                     "is changed. It needs an empty data directory, and a new plan directory that it shares with "
                     "`etcd-usher-exec test-restore`. The chart runs both as a CronJob.",
      .usage = "[FLAGS]",
-     .examples = "etcd-usher test-restore --snapshot-to=s3://backups/prod --name=test --peer-url=http://localhost:2380",
+     .examples = "# With a member's settings in the environment\n"
+                 "etcd-usher test-restore --snapshot-to=s3://backups/prod",
      .settings = SETTINGS_FOR_TEST_RESTORE,
      .flags = "snapshot-to decryption-key data-dir plan-dir output"},
     {.name = "secrets",

@@ -33,7 +33,8 @@ struct location_memory {
 
     unsigned repairs;
     int64_t repaired_at_ms;
-    struct message loss_warning, history_warning, writer_warning, name_warning;
+    struct message loss_warning, history_warning, writer_warning, settings_warning;
+    bool names_other_cluster; /* with --from-cluster */
 };
 
 static struct location_schedule schedule_of(const struct iteration *iteration)
@@ -78,15 +79,21 @@ static void judge_writers(struct location_memory *memory, const struct iteration
                 &warning);
 }
 
-/* The same values would recover the named cluster again, without any write of this one. That needs no listing. */
-static void judge_name(struct location_memory *memory, const struct iteration *iteration)
+/* The same values would recover the old data again, without any write of this cluster. That needs no listing. Another
+ * source raises no alert, because a staging cluster is meant to start from production's backup. */
+static void judge_settings(struct location_memory *memory, const struct iteration *iteration)
 {
+    const struct settings *settings = iteration->usher->settings;
+    enum reason reason = REASON_STORE_OLD_NAME;
     struct message warning;
 
-    if (!cluster_id_differs(iteration->usher->settings->history.cluster, iteration->cluster))
+    memory->names_other_cluster = cluster_id_differs(settings->history.cluster, iteration->cluster);
+    if (!memory->names_other_cluster && !location_is_bypassed(settings->snapshot_to, settings->restore_from))
         return;
-    message_set_reason(&warning, REASON_STORE_OLD_NAME);
-    set_warning(&memory->name_warning, iteration, REASON_STORE_OLD_NAME, "BackupNotRestorable", &warning);
+    if (!memory->names_other_cluster)
+        reason = REASON_STORE_OLD_SOURCE;
+    message_set_reason(&warning, reason);
+    set_warning(&memory->settings_warning, iteration, reason, "BackupNotRestorable", &warning);
 }
 
 /* --- our own files --- */
@@ -303,7 +310,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     bool has_snapshot = iteration->usher->settings->snapshot_every_ms > 0 && follow_reports(memory, iteration);
 
     if (has_snapshot)
-        judge_name(memory, iteration);
+        judge_settings(memory, iteration);
     if (memory->is_checking)
         follow_check(memory, iteration, now_ms);
     else if (has_snapshot && iteration_last_status(iteration)->changes.report.progress.has_diverged)
@@ -322,10 +329,10 @@ static void report(const void *own, struct report *out)
     out->location_loss_warning =
         memory->loss_warning.text[0] != '\0' ? &memory->loss_warning : &memory->history_warning;
     out->location_writer_warning = &memory->writer_warning;
-    if (memory->name_warning.text[0] != '\0') {
+    if (memory->names_other_cluster || memory->writer_warning.text[0] == '\0')
+        out->location_writer_warning = &memory->settings_warning;
+    if (memory->names_other_cluster)
         out->status.location.is_recovery_blocked = true;
-        out->location_writer_warning = &memory->name_warning;
-    }
 }
 
 const struct sidecar_task task_location = {run_iteration, report, sizeof(struct location_memory)};

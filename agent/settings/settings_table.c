@@ -315,7 +315,7 @@ const struct setting settings_table[] = {
     {"remote-password-file", {NULL}, TEXT(remote_tls.password_file), NULL, "FILE", FOR_ETCD},
     {"plan-dir", {NULL}, DIRECTORY(plan_dir), "/run/etcd-usher", "DIR", FOR_PLAN | FOR_ARCHIVES | FOR_TEST_RESTORE},
     {"bootstrap", {NULL}, CUSTOM(set_bootstrap), "never", "POLICY", FOR_AGENT},
-    {"restore-from", {NULL}, CUSTOM(set_restore_from), NULL, "SNAPSHOT", FOR_AGENT},
+    {"restore-from", {NULL}, CUSTOM(set_restore_from), NULL, "SNAPSHOT", FOR_AGENT | FOR_TEST_RESTORE},
     {"restore-bump", {NULL}, NUMBER(restore_bump, 4000000000U), "1000000000", "N", FOR_AGENT | FOR_TEST_RESTORE},
     {"reset-root-password", {NULL}, SWITCH(resets_root_password), "false", NULL, FOR_AGENT | FOR_FETCH},
     {"set-record",

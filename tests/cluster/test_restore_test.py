@@ -16,7 +16,7 @@ from bed.restore import put
 from history_workload import Workload, b64, compact_after_a_put, state_at
 from s3_server import KEY
 from test_backup_histories import take_snapshot
-from test_continuous_backup import LIMIT_S, SETTINGS, await_backup, s3, secure_pods, start  # noqa: F401
+from test_continuous_backup import LIMIT_S, SETTINGS, await_backup, s3, secure_pods, start, warnings_of  # noqa: F401
 from test_encryption import new_key
 
 CLIENT_FLAGS = ("endpoints", "local-endpoint", "cacert", "cert", "key", "user", "password-file")
@@ -242,3 +242,17 @@ def test_it_refuses_the_directories_of_a_member(bed, folder):
                               capture_output=True, text=True, timeout=30, check=False)
         assert done.returncode == 3 and "kubectl create job" in done.stderr
     assert pod.launch() == plan and not list(folder.iterdir())
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+def test_a_recovered_cluster_passes_once_a_reinstall_would_read_its_own_location(bed, folder):
+    lost, old_folder = start_member(bed, folder), bed.folder / "old"
+    old_folder.mkdir()
+    put(lost, "customer")
+    take_snapshot(lost, old_folder)
+    pod = start_member(bed, folder, SETTINGS | {"USHER_RESTORE_FROM": f"file:{old_folder}"}, "east")
+    await_backup([pod])
+    wait_until(lambda: "restore.from" in warnings_of(pod), "the status warns")
+    assert RestoreTest(pod).result()["reason"] == "restore-from-outdated"
+    assert RestoreTest(pod, f"--restore-from=file:{folder}/").result()["ok"]

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "backup/rules/location_decision.h"
 #include "key_digests.h"
 #include "parts.h"
 #include "usher/backup/entry_points.h"
@@ -163,6 +164,13 @@ static bool compare(struct restore_test *test, struct witnesses *witnesses, stru
 
 static bool conclude(struct restore_test *test, const struct key_comparison *keys, struct usher_error *err)
 {
+    const struct settings *settings = test->admin->settings;
+
+    if (location_is_bypassed(settings->snapshot_to, settings->restore_from)) {
+        restore_test_fail(test, REASON_STORE_OLD_SOURCE, err);
+        return usher_error_seen(err, "the backup in %s agrees with the cluster, but a reinstall would read %s",
+                                settings->snapshot_to, settings->restore_from);
+    }
     test->reason = restore_test_judge_keys(keys);
     if (test->reason == REASON_RESTORE_TEST_PARTLY_COMPARED)
         admin_print(test->admin, "warning: the cluster has compacted that revision, so the keys that it has changed or "

@@ -1,5 +1,7 @@
 #include "location_decision.h"
 
+#include <string.h>
+
 #include "schedule_decision.h"
 
 enum {
@@ -58,4 +60,19 @@ enum tri location_is_ahead(uint64_t listed, uint64_t served, int64_t read_after_
     if (served >= listed)
         return TRI_NO;
     return served > 0 && read_after_ms >= READ_MAX_MS ? TRI_YES : TRI_UNKNOWN;
+}
+
+/* The number of slashes between the parts of a location, or after them, makes no difference. */
+bool location_is_bypassed(const char *snapshot_to, const char *restore_from)
+{
+    if (restore_from[0] == '\0')
+        return false;
+    while (snapshot_to[0] != '\0' || restore_from[0] != '\0') {
+        size_t length = strcspn(snapshot_to, "/");
+        if (length != strcspn(restore_from, "/") || strncmp(snapshot_to, restore_from, length) != 0)
+            return true;
+        snapshot_to += length + strspn(snapshot_to + length, "/");
+        restore_from += length + strspn(restore_from + length, "/");
+    }
+    return false;
 }

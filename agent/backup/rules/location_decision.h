@@ -41,3 +41,7 @@ bool location_has_lost_history(const struct location_schedule *schedule, const s
 /* Is the location's `listed` revision above the cluster's, as after a start from older volumes? `served` is that of the
  * last linearizable read, or 0. That read ended `read_after_ms` after the listing. */
 enum tri location_is_ahead(uint64_t listed, uint64_t served, int64_t read_after_ms);
+
+/* True if a reinstall would not read the cluster's own backups: `restore_from` is set, and names another location or
+ * one snapshot. */
+bool location_is_bypassed(const char *snapshot_to, const char *restore_from);

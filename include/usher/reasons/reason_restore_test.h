@@ -6,8 +6,9 @@
       "the restored backup has the same keys as the live cluster", NO_REMEDY)                                          \
     X(1681, RESTORE_TEST_PARTLY_COMPARED, "restore-test-partly-compared", "Snapshots",                                 \
       "the backup restores, but the cluster has compacted the revision to compare it with",                            \
-      NO_ACTION("the unchanged keys were compared. To compare all, enable continuous backup, or run the test soon "    \
-                "after a snapshot"))                                                                                   \
+      NO_ACTION(                                                                                                       \
+          "nothing: the unchanged keys were compared. To compare all, enable continuous backup, or run the test soon " \
+          "after a snapshot"))                                                                                         \
     X(1682, RESTORE_TEST_UNREADABLE, "restore-test-unreadable", "Snapshots",                                           \
       "the restore test failed: the backup cannot be read as a recovery would read it",                                \
       "the live cluster is not affected. Correct the error, or take a new snapshot if a file is damaged or missing. "  \

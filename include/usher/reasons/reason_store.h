@@ -52,4 +52,8 @@
       "correct the error that the message reports. The next snapshot continues the deletion")                          \
     X(1228, STORE_OLD_NAME, "from-cluster-outdated", "Snapshots",                                                      \
       "--from-cluster is still set, so a reinstall would restore an earlier cluster's data",                           \
-      "remove --from-cluster (chart: restore.fromCluster) from the settings, and from your saved values")
+      "remove --from-cluster (chart: restore.fromCluster) from the settings, and from your saved values")              \
+    X(1229, STORE_OLD_SOURCE, "restore-from-outdated", "Snapshots",                                                    \
+      "--restore-from is not the backup location, so a reinstall would restore other data",                            \
+      "set --restore-from (chart: restore.from) to the backup location, or remove it. Do that in your saved values "   \
+      "too")

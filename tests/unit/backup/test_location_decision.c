@@ -99,6 +99,18 @@ static void a_repair_counts_for_two_intervals_and_a_listing(void **state)
     assert_false(location_is_recent(&usual, 12 * HOUR_MS + 5 * MINUTE_MS));
 }
 
+static void a_reinstall_must_read_the_backup_location_itself(void **state)
+{
+    (void)state;
+    assert_false(location_is_bypassed("s3://backups/prod", ""));
+    assert_false(location_is_bypassed("s3://backups/prod", "s3://backups/prod/"));
+    assert_false(location_is_bypassed("file:///backups/", "file:/backups"));
+    assert_true(location_is_bypassed("s3://backups/prod", "s3://backups/test"));
+    assert_true(location_is_bypassed("s3://backups/prod", "s3://backups/prod2"));
+    assert_true(location_is_bypassed("s3://backups/prod", "s3://backups/prod/one.db"));
+    assert_true(location_is_bypassed("s3://backups/prod", "s3://backups"));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -109,6 +121,7 @@ int main(void)
         cmocka_unit_test(only_a_later_read_shows_that_the_backup_is_ahead),
         cmocka_unit_test(history_is_lost_if_it_is_shorter_than_promised),
         cmocka_unit_test(a_repair_counts_for_two_intervals_and_a_listing),
+        cmocka_unit_test(a_reinstall_must_read_the_backup_location_itself),
         cmocka_unit_test(intervals_start_at_the_time_of_day),
     };
     return cmocka_run_group_tests_name("location_decision", tests, NULL, NULL);
