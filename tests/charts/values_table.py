@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """values_table.py [--write]: the tables of values in charts/etcd/README.md, from values.yaml. Prints them, or writes them between the two marks.
+--write also writes charts/etcd/defaults.yaml.
 
 A value's description is the comment above it. A group without a comment is not a row of its own; each value in it must have one."""
 import json
@@ -110,9 +111,15 @@ def readme_with(readme, rows):
     return readme[:begin] + "\n" + rows + "\n" + readme[end:]
 
 
+def defaults(text):
+    header = "# Generated from values.yaml by tests/charts/values_table.py, because a template cannot read that file. Do not edit.\n"
+    return header + yaml.safe_dump(yaml.safe_load(text), sort_keys=False)
+
+
 def main():
     with open(os.path.join(CHART, "values.yaml"), encoding="utf-8") as source:
-        rows = table(source.read())
+        text = source.read()
+    rows = table(text)
     if sys.argv[1:] != ["--write"]:
         print(rows)
         return
@@ -121,6 +128,8 @@ def main():
         readme = source.read()
     with open(path, "w", encoding="utf-8") as target:
         target.write(readme_with(readme, rows))
+    with open(os.path.join(CHART, "defaults.yaml"), "w", encoding="utf-8") as target:
+        target.write(defaults(text))
 
 
 if __name__ == "__main__":

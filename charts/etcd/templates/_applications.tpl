@@ -96,7 +96,7 @@ every key that starts with /app/.
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if and (include "etcd.usesJwt" .) (eq (dig "jwt" "ttl" "" .Values.auth) "5m") }}
+{{- if and (include "etcd.usesJwt" .) (eq .Values.auth.jwt.ttl "5m") }}
 
 WARNING: auth.jwt.ttl is 5m. A client that does not log in again loses its leases five minutes after its login. To prevent that, upgrade with
 auth.jwt.ttl=8760h (docs/security.md, "JWT tokens").

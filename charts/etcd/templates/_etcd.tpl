@@ -52,10 +52,10 @@
 {{- end }}
 {{- end }}
 
-{{- /* The flags that have values of their own. These are missing after `helm upgrade --reuse-values` from an older chart. */}}
+{{- /* The flags that have values of their own. */}}
 {{- define "etcd.typedFlags" -}}
 {{- with include "etcd.retention" . }}
-auto-compaction-mode: {{ $.Values.autoCompaction.mode | default "periodic" }}
+auto-compaction-mode: {{ $.Values.autoCompaction.mode }}
 auto-compaction-retention: {{ quote . }}
 {{- end }}
 {{- with .Values.quotaBackendBytes }}

@@ -263,7 +263,7 @@ presents no client certificate. */}}
 
 {{- /* `autoCompaction.retention` for etcd, which knows no days. Empty if it is off. */}}
 {{- define "etcd.retention" -}}
-{{- with (.Values.autoCompaction | default dict).retention }}
+{{- with .Values.autoCompaction.retention }}
 {{- if not (kindIs "string" .) }}{{ int64 . }}
 {{- else if regexMatch "[.d]" . }}{{ include "etcd-usher.duration" . }}
 {{- else if ne . "off" }}{{ . }}{{ end }}

@@ -1,6 +1,5 @@
-{{- /* `auth.jwt`, which is missing after `helm upgrade --reuse-values` from an older chart. */}}
-{{- define "etcd.jwtMode" -}}{{ if .Values.auth.enabled }}{{ dig "jwt" "enabled" false .Values.auth }}{{ end }}{{- end }}
-{{- define "etcd.ownJwtSecret" -}}{{ tpl (dig "jwt" "existingSecret" "" .Values.auth) . }}{{- end }}
+{{- define "etcd.jwtMode" -}}{{ if .Values.auth.enabled }}{{ .Values.auth.jwt.enabled }}{{ end }}{{- end }}
+{{- define "etcd.ownJwtSecret" -}}{{ tpl .Values.auth.jwt.existingSecret . }}{{- end }}
 {{- define "etcd.jwtSecret" -}}{{ include "etcd.ownJwtSecret" . | default (printf "%s-jwt" (include "etcd.fullname" .)) }}{{- end }}
 
 {{- /* The pod spec of the running release, as JSON; empty if there is none, or without `lookup`. The first pod stands in for a StatefulSet that was
@@ -36,7 +35,7 @@ the Go client do. */}}
 {{- /* Only the members verify tokens, and all of them sign, so a key pair would gain nothing over HS256. The lifetime is long,
 because etcd checks the token at each renewal of a lease, and never extends it. */}}
 {{- define "etcd.jwtFlag" -}}
---auth-token=jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl={{ dig "jwt" "ttl" "8760h" .Values.auth }}
+--auth-token=jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl={{ .Values.auth.jwt.ttl }}
 {{- end }}
 
 {{- /* One line for each problem. */}}

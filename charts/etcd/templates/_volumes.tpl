@@ -1,6 +1,6 @@
-{{- /* `persistence.wal` as YAML; empty without a WAL volume. The defaults are missing after `helm upgrade --reuse-values` from an older chart. */}}
+{{- /* `persistence.wal` as YAML; empty without a WAL volume. */}}
 {{- define "etcd.wal" -}}
-{{- with .Values.persistence.wal }}{{ if .enabled }}{{ merge (dict) . (dict "size" "8Gi") | toYaml }}{{ end }}{{ end }}
+{{- with .Values.persistence.wal }}{{ if .enabled }}{{ toYaml . }}{{ end }}{{ end }}
 {{- end }}
 
 {{- define "etcd.walMount" -}}

@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- /* Go's durations have no days. */}}
 {{- define "etcd.goDuration" }}{{ ternary (include "etcd-usher.duration" .) . (contains "d" .) }}{{ end }}
 {{- if .Values.tls.certManager.enabled }}

@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- /* Secrets are generated in the cluster, and never by a template: without `lookup`, as under Argo CD, each render would replace them. */}}
 {{- define "etcd.secretsArgs" -}}
 {{- if include "etcd.generatesPassword" . }}

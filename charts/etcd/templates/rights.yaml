@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- if and .Values.usher.api .Values.rbac.create }}
 {{ include "etcd-usher.role" . }}
 ---

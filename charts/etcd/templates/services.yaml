@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- define "etcd.ipFamilies" -}}
 {{- $families := dict -}}
 {{- range $key := list "ipFamilyPolicy" "ipFamilies" }}

@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- if .Values.usher.api }}
 {{ include "etcd-usher.setRecord" . }}
 {{- end }}

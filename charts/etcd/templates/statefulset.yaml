@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- include "etcd.check" . }}
 {{- include "etcd.checkUpgrade" . }}
 {{- $annotations := dict "etcd-usher.io/replica-count" (toString (int .Values.replicaCount)) "etcd-usher.io/agent-level" (include "etcd.agentLevel" .) }}

@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- define "etcd.testSelector" -}}
 app.kubernetes.io/name: {{ include "etcd.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
