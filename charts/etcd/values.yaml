@@ -262,7 +262,7 @@ nodeSelector: {}
 tolerations: []
 # required: no two pods share a node, and a pod without a free node stays Pending (Kubernetes 1.27 or later). preferred: they may.
 # auto: `helm install` requires it, `helm upgrade` keeps the current rule, and Argo CD and `helm template` prefer it. Your own
-# `podAntiAffinity` or `topologySpreadConstraints` replace all but `required`
+# `podAntiAffinity` or `topologySpreadConstraints` replace all but `required`, which replaces your constraint on kubernetes.io/hostname
 separateNodes: preferred
 # Affinity of the pods
 affinity: {}

@@ -12,6 +12,7 @@ Without `lookup` (Argo CD, `helm template`), a release is not known to be new. *
 {{- $facts := dict "isNew" (and (not $spec) (not (empty (include "etcd.seesCluster" .)))) "image" ($agent.image | default "") }}
 {{- $_ := set $facts "usesHook" (hasKey ($agent.lifecycle | default dict) "postStart") }}
 {{- $_ = set $facts "separatesNodes" (contains (printf "\"minDomains\":%s" (include "etcd.minDomains" .)) $spec) }}
+{{- $_ = set $facts "repeatsNodeKey" (and $facts.separatesNodes (include "etcd.repeatsNodeKey" (list $live $spec))) }}
 {{- $_ = set $facts "agentLevel" (include "etcd.recordedAgentLevel" (list $live $spec) | atoi) }}
 {{- $_ = set . "EtcdRunning" (toJson $facts) }}
 {{- end }}
@@ -72,6 +73,19 @@ restartHungAfter: {{ ternary (printf "%ds" (add 60 (mul $probe.periodSeconds $pr
 {{- /* With fewer nodes than this, the scheduler assumes an empty one. So a skew of 1 allows one pod on each node. */}}
 {{- define "etcd.minDomains" }}101{{ end }}
 
+{{- /* A patch identifies a constraint by its topologyKey alone, so the required rule replaces any other for nodes. Chart 0.2.0 rendered both.
+Its releases keep both, because the patch that removes one deletes the other too. Their live object may have only one, so an annotation marks
+the newer releases. Takes the live StatefulSet and the running pod spec. Orphaned pods have only the second. */}}
+{{- define "etcd.repeatsNodeKey" -}}
+{{- if first . }}
+{{- if not (dig "metadata" "annotations" "etcd-usher.io/single-node-rule" "" (first .)) }}true{{ end }}
+{{- else if contains `"kubernetes.io/hostname","whenUnsatisfiable":"ScheduleAnyway"` (last .) }}true{{ end }}
+{{- end }}
+
+{{- define "etcd.hasSingleNodeRule" -}}
+{{- if not (include "etcd.running" . | fromJson).repeatsNodeKey }}{{ include "etcd.separatesNodes" . }}{{ end }}
+{{- end }}
+
 {{- /* The pods' topology constraints, as YAML. A required anti-affinity is no alternative: that of the running pods would also repel a
 pod that no longer has it, so a Pending pod could start only after a running one was deleted. */}}
 {{- define "etcd.topologyConstraints" -}}
@@ -83,10 +97,13 @@ pod that no longer has it, so a Pending pod could start only after a running one
   labelSelector:
     matchLabels: {{- include "etcd.selector" . | nindent 6 }}
 {{- end }}
-{{- with .Values.topologySpreadConstraints }}
-{{ tpl (toYaml .) $ }}
+{{- $replacedKey := and (include "etcd.hasSingleNodeRule" .) "kubernetes.io/hostname" }}
+{{- range .Values.topologySpreadConstraints }}
+{{- if ne (toString .topologyKey) $replacedKey }}
+{{ tpl (toYaml (list .)) $ }}
+{{- end }}
 {{- else }}
-{{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+{{- range without (list "kubernetes.io/hostname" "topology.kubernetes.io/zone") $replacedKey }}
 - maxSkew: 1
   topologyKey: {{ . }}
   whenUnsatisfiable: ScheduleAnyway

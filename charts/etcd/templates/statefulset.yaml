@@ -2,6 +2,7 @@
 {{- include "etcd.check" . }}
 {{- include "etcd.checkUpgrade" . }}
 {{- $annotations := dict "etcd-usher.io/replica-count" (toString (int .Values.replicaCount)) "etcd-usher.io/agent-level" (include "etcd.agentLevel" .) }}
+{{- with include "etcd.hasSingleNodeRule" . }}{{ $_ := set $annotations "etcd-usher.io/single-node-rule" . }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
