@@ -3,7 +3,7 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- define "etcd.checkUpgrade" -}}
 {{- with $live := and (ne (toString .Values.checkUpgrade) "false") (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .)) }}
 {{- $problems := list }}
-{{- range list "etcd.tlsProblems" "etcd.caProblems" "etcd.trustProblems" "etcd.versionProblems" "etcd.volumeProblems" "etcd.agentProblems" }}
+{{- range list "etcd.tlsProblems" "etcd.caProblems" "etcd.trustProblems" "etcd.versionProblems" "etcd.volumeProblems" "etcd.agentProblems" "etcd.patchProblems" }}
 {{- $problems = concat $problems (include . (list $ $live) | splitList "\n" | compact) }}
 {{- end }}
 {{- with $problems }}
@@ -161,6 +161,47 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- with $unknown }}
 {{ printf "the agent's image %s was installed with an older chart, and lacks %s. Give this chart's agent a new tag, and set usher.image.tag in the same upgrade (docs/upgrades.md, \"Upgrade etcd-usher and the chart\")" (include "etcd-usher.image" $root) (join ", " .) }}
 {{- end }}
+{{- end }}
+
+{{- /* Helm 3 patches a list by one key of its entries, and silently ignores or misapplies a change to entries that share it. */}}
+{{- define "etcd.patchProblems" -}}
+{{- $root := first . }}
+{{- $pod := (last .).spec.template.spec }}
+{{- if hasPrefix "v3" $root.Capabilities.HelmVersion.Version }}
+{{- range concat ($pod.initContainers | default list) $pod.containers }}
+{{- if eq .name "usher" }}
+{{- include "etcd.repeatedKeys" (list "usher.extraEnv" "name" "value" (include "etcd-usher.env" $root | fromYamlArray) .env) }}
+{{- else if eq .name "etcd" }}
+{{- include "etcd.repeatedKeys" (list "extraEnv" "name" "value" (include "etcd.containerEnv" $root | fromYaml).env .env) }}
+{{- end }}
+{{- end }}
+{{- include "etcd.repeatedKeys" (list "hostAliases" "ip" "hostnames" $root.Values.hostAliases $pod.hostAliases) }}
+{{- if not (include "etcd.running" $root | fromJson).repeatsNodeKey }}
+{{- $constraints := include "etcd.topologyConstraints" $root | fromYamlArray }}
+{{- include "etcd.repeatedKeys" (list "topologySpreadConstraints" "topologyKey" "whenUnsatisfiable" $constraints $pod.topologySpreadConstraints) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes (list NAME-OF-THE-VALUE KEY FIELD WANTED-LIST LIVE-LIST). Entries that share a KEY pass if the live ones agree with them in FIELD. */}}
+{{- define "etcd.repeatedKeys" -}}
+{{- $key := index . 1 }}
+{{- $live := include "etcd.fieldsByKey" (list $key (index . 2) (index . 4)) | fromJson }}
+{{- range $id, $fields := include "etcd.fieldsByKey" (list $key (index . 2) (index . 3)) | fromJson }}
+{{- if and (gt (len $fields) 1) (not (deepEqual $fields (get $live $id))) }}
+{{ printf "with %s, the pod has several entries with the %s %s, which Helm cannot patch. Set it only once, with the chart's own value if there is one (docs/kubernetes.md, \"Repeated list entries\")" (first $) $key $id }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes (list KEY FIELD LIST). Prints the different values of FIELD for each value of KEY, as JSON. */}}
+{{- define "etcd.fieldsByKey" -}}
+{{- $found := dict }}
+{{- range $entry := last . }}
+{{- $id := get $entry (first $) }}
+{{- $_ := set $found $id (append (dig $id list $found) (get $entry (index $ 1)) | uniq) }}
+{{- end }}
+{{- toJson $found }}
 {{- end }}
 
 {{- /* A quantity in bytes, because the API server rewrites 1024Mi as 1Gi. */}}
