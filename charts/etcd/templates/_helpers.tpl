@@ -72,8 +72,8 @@ rollback to that revision would stop members. */}}
 {{- end }}
 
 {{- define "etcd.selector" -}}
-app.kubernetes.io/name: {{ include "etcd.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "etcd.name" . | toYaml }}
+app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 app.kubernetes.io/component: etcd
 {{- end }}
 
@@ -106,7 +106,7 @@ consul.hashicorp.com/connect-inject: "false"
 {{- define "etcd.metadata" -}}
 {{- $root := index . 0 -}}
 name: {{ include "etcd.fullname" $root }}{{ index . 1 }}
-namespace: {{ $root.Release.Namespace }}
+namespace: {{ toYaml $root.Release.Namespace }}
 labels:
   {{- include "etcd.labels" $root | nindent 2 }}
   {{- if gt (len .) 3 }}
@@ -153,7 +153,7 @@ explicit user it would get a different one, or root. */}}
 {{- range concat (.Values.imagePullSecrets | default list) (dig "imagePullSecrets" list (.Values.global | default dict) | default list) }}
 {{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end }}
 {{- end }}
-{{- range $i, $name := uniq $names }}{{ if $i }}{{ "\n" }}{{ end }}- name: {{ $name }}{{ end }}
+{{- range $i, $name := uniq $names }}{{ if $i }}{{ "\n" }}{{ end }}- name: {{ toYaml $name }}{{ end }}
 {{- end }}
 
 {{- /* The DNS names in the certificates that the chart requests. */}}
@@ -194,7 +194,7 @@ presents no client certificate. */}}
 {{- if $v.auth.enabled }}
 - {name: ETCDCTL_USER, value: {{ $v.auth.user | quote }}}
 - name: ETCDCTL_PASSWORD
-  valueFrom: {secretKeyRef: {name: {{ include "etcd.authSecret" (first .) | quote }}, key: {{ $v.auth.existingSecretKey }}}}
+  valueFrom: {secretKeyRef: {name: {{ include "etcd.authSecret" (first .) | quote }}, key: {{ toYaml $v.auth.existingSecretKey }}}}
 {{- end }}
 {{- end }}
 
@@ -353,7 +353,7 @@ are referenced, never copied. */}}
 {{- $own := printf "dns:%s:%d" (include "etcd.headlessDomain" .) (int .Values.ports.client) -}}
 {{- $remote := include "etcd.joinIsRemote" . -}}
 statefulSet: {{ include "etcd.fullname" . }}
-serviceAccount: {{ include "etcd.serviceAccount" . }}
+serviceAccount: {{ include "etcd.serviceAccount" . | toYaml }}
 peerUrl: {{ include "etcd.peerUrl" . | quote }}
 clientUrl: {{ include "etcd.clientUrl" . | quote }}
 endpoints: {{ (ternary (list $own) (concat (list $own) (include "etcd.joinEndpoints" . | fromJsonArray)) (not (empty $remote))) | toJson }}

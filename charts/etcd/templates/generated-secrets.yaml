@@ -23,8 +23,8 @@ backoffLimit: 6
 template:
   metadata:
     labels:
-      app.kubernetes.io/name: {{ include "etcd.name" . }}
-      app.kubernetes.io/instance: {{ .Release.Name }}
+      app.kubernetes.io/name: {{ include "etcd.name" . | toYaml }}
+      app.kubernetes.io/instance: {{ toYaml .Release.Name }}
       app.kubernetes.io/component: secrets
       {{- with include "etcd.meshLabels" . }}
       {{- . | nindent 6 }}
@@ -97,7 +97,7 @@ metadata:
   {{- include "etcd.metadata" (list . "-secrets" (dict)) | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ toYaml .Release.Namespace }}}
 {{- end }}
 ---
 # The members wait for their Secrets. A Job cannot be changed, so its name follows its content.

@@ -80,7 +80,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $podName }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ toYaml $.Release.Namespace }}
   labels:
     {{- include "etcd.labels" $ | nindent 4 }}
     {{- with $perPod.labels }}

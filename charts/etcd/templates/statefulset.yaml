@@ -44,7 +44,7 @@ spec:
       annotations: {{- tpl (toYaml .) $ | nindent 8 }}
       {{- end }}
     spec:
-      serviceAccountName: {{ include "etcd.serviceAccount" . }}
+      serviceAccountName: {{ include "etcd.serviceAccount" . | toYaml }}
       automountServiceAccountToken: false
       # Service links would set ETCD_... variables, which etcd reads as its configuration.
       enableServiceLinks: false
@@ -62,13 +62,13 @@ spec:
       dnsConfig: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.schedulerName }}
-      schedulerName: {{ . }}
+      schedulerName: {{ toYaml . }}
       {{- end }}
       {{- with .Values.runtimeClassName }}
-      runtimeClassName: {{ . }}
+      runtimeClassName: {{ toYaml . }}
       {{- end }}
       {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ toYaml . }}
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}

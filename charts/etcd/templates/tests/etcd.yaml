@@ -1,7 +1,7 @@
 {{- include "etcd.prepare" . }}
 {{- define "etcd.testSelector" -}}
-app.kubernetes.io/name: {{ include "etcd.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "etcd.name" . | toYaml }}
+app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 app.kubernetes.io/component: test
 {{- end }}
 
@@ -74,7 +74,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "etcd.fullname" . }}-{{ $pod.name }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "etcd.testSelector" . | nindent 4 }}
     app.kubernetes.io/managed-by: {{ .Release.Service }}

@@ -25,8 +25,8 @@ reset it, and the agent needs no permission to create it. It outlives the releas
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "etcd-usher.setRecordName" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "etcd-usher.setRecordName" . | toYaml }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels: {{- include "etcd-usher.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
@@ -47,7 +47,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ include "etcd-usher.roleName" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels: {{- include "etcd-usher.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
@@ -75,7 +75,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ include "etcd-usher.roleName" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels: {{- include "etcd-usher.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
@@ -85,16 +85,16 @@ roleRef:
   name: {{ include "etcd-usher.roleName" . }}
 subjects:
   - kind: ServiceAccount
-    name: {{ tpl $s.serviceAccount . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ tpl $s.serviceAccount . | toYaml }}
+    namespace: {{ toYaml .Release.Namespace }}
 {{- end }}
 
 {{- define "etcd-usher.serviceAccount" -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ tpl (include "etcd-usher.settings" . | fromYaml).serviceAccount . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ tpl (include "etcd-usher.settings" . | fromYaml).serviceAccount . | toYaml }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels: {{- include "etcd-usher.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep

@@ -237,7 +237,7 @@ the StatefulSet already runs it from the original one: the mirror may not have i
 
 {{- define "etcd-usher.labels" -}}
 app.kubernetes.io/name: etcd-usher
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 app.kubernetes.io/component: usher
 {{- end }}
