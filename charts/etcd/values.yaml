@@ -19,9 +19,9 @@ fullnameOverride: ""
 platform: ""
 # DNS domain of the Kubernetes cluster
 clusterDomain: cluster.local
-# Labels for all objects
+# Labels for all objects except pods, claims, the set record, and the agent's Role and RoleBinding. Templates are expanded
 commonLabels: {}
-# Annotations for all objects
+# Annotations for the same objects
 commonAnnotations: {}
 
 image:

@@ -103,6 +103,11 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- end }}
 {{- end }}
 {{- end }}
+{{- range $label, $value := include "etcd.selector" . | fromYaml }}
+{{- if ne (tpl (dig $label $value $v.podLabels) $) $value }}
+{{- $problems = append $problems (printf "podLabels: %s must be %q, because the StatefulSet selects its pods by it. Remove it from podLabels" $label $value) }}
+{{- end }}
+{{- end }}
 {{- if lt (int $v.terminationGracePeriodSeconds) (add (int $v.usher.leaveTimeoutSeconds) 10 | int) }}
 {{- $problems = append $problems (printf "terminationGracePeriodSeconds is %d: it must be at least %d, which is usher.leaveTimeoutSeconds plus 10 s for etcd to stop. Otherwise a pod can be killed while its member leaves the cluster" (int $v.terminationGracePeriodSeconds) (add (int $v.usher.leaveTimeoutSeconds) 10 | int)) }}
 {{- end }}

@@ -77,14 +77,15 @@ app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 app.kubernetes.io/component: etcd
 {{- end }}
 
-{{- define "etcd.labels" -}}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- define "etcd.standardLabels" -}}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
 {{ include "etcd.selector" . }}
-app.kubernetes.io/version: {{ .Values.image.tag | splitList "@" | first | trunc 63 | trimSuffix "-" | quote }}
+app.kubernetes.io/version: {{ .Values.image.tag | splitList "@" | first | trunc 63 | trimAll "-_." | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-{{- with .Values.commonLabels }}
-{{ toYaml . }}
 {{- end }}
+
+{{- define "etcd.labels" -}}
+{{- tpl (merge (dict) .Values.commonLabels (include "etcd.standardLabels" . | fromYaml) | toYaml) . }}
 {{- end }}
 
 {{- /* Each service mesh has its own opt-out: a label in newer meshes, an annotation in older ones. */}}
@@ -107,13 +108,9 @@ consul.hashicorp.com/connect-inject: "false"
 {{- $root := index . 0 -}}
 name: {{ include "etcd.fullname" $root }}{{ index . 1 }}
 namespace: {{ toYaml $root.Release.Namespace }}
-labels:
-  {{- include "etcd.labels" $root | nindent 2 }}
-  {{- if gt (len .) 3 }}
-  {{- with index . 3 }}
-  {{- tpl (toYaml .) $root | nindent 2 }}
-  {{- end }}
-  {{- end }}
+{{- $labels := include "etcd.labels" $root | fromYaml }}
+{{- if gt (len .) 3 }}{{ $labels = merge (dict) (index . 3) $labels }}{{ end }}
+labels: {{- tpl (toYaml $labels) $root | nindent 2 }}
 {{- with merge (dict) (index . 2) $root.Values.commonAnnotations }}
 annotations: {{- tpl (toYaml .) $root | nindent 2 }}
 {{- end }}

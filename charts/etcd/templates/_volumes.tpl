@@ -20,11 +20,8 @@
   kind: PersistentVolumeClaim
   metadata:
     name: {{ index . 1 }}
-    labels:
-      {{- include "etcd.selector" (first .) | nindent 6 }}
-      {{- with $shared.labels }}
-      {{- toYaml . | nindent 6 }}
-      {{- end }}
+    {{- $labels := merge (dict) $shared.labels (include "etcd.selector" (first .) | fromYaml) }}
+    labels: {{- tpl (toYaml $labels) (first .) | nindent 6 }}
     {{- with $shared.annotations }}
     annotations: {{- toYaml . | nindent 6 }}
     {{- end }}

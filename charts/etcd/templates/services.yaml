@@ -10,7 +10,12 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "etcd.metadata" (list . "-headless" .Values.service.headless.annotations .Values.service.headless.labels) | nindent 2 }}
+  {{- $labels := .Values.service.headless.labels }}
+  {{- if .Values.metrics.serviceMonitor.enabled }}
+  {{- /* The ServiceMonitor finds this Service by these labels, so the user's must not replace them. */}}
+  {{- $labels = merge (include "etcd.selector" . | fromYaml) $labels }}
+  {{- end }}
+  {{- include "etcd.metadata" (list . "-headless" .Values.service.headless.annotations $labels) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -79,16 +84,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $podName }}
-  namespace: {{ toYaml $.Release.Namespace }}
-  labels:
-    {{- include "etcd.labels" $ | nindent 4 }}
-    {{- with $perPod.labels }}
-    {{- tpl (toYaml .) $context | nindent 4 }}
-    {{- end }}
-  {{- with merge (dict) $perPod.annotations $.Values.commonAnnotations }}
-  annotations: {{- tpl (toYaml .) $context | nindent 4 }}
-  {{- end }}
+  {{- include "etcd.metadata" (list $context (printf "-%d" $index) $perPod.annotations $perPod.labels) | nindent 2 }}
 spec:
   type: {{ $perPod.type }}
   publishNotReadyAddresses: true

@@ -35,11 +35,8 @@ spec:
   # The pod template depends on neither the number of replicas nor the chart's version, so changing those restarts no pod.
   template:
     metadata:
-      labels:
-        {{- include "etcd.selector" . | nindent 8 }}
-        {{- with merge (dict) .Values.podLabels (include "etcd.meshLabels" . | fromYaml) }}
-        {{- tpl (toYaml .) $ | nindent 8 }}
-        {{- end }}
+      {{- $labels := merge (include "etcd.selector" . | fromYaml) .Values.podLabels (include "etcd.meshLabels" . | fromYaml) }}
+      labels: {{- tpl (toYaml $labels) . | nindent 8 }}
       {{- with merge (dict) .Values.podAnnotations (include "etcd.meshAnnotations" . | fromYaml) }}
       annotations: {{- tpl (toYaml .) $ | nindent 8 }}
       {{- end }}

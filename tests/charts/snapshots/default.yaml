@@ -6,12 +6,12 @@ metadata:
   name: etcd
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.2.0
-    app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.18"
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/version: v3.6.18
+    helm.sh/chart: etcd-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -27,12 +27,12 @@ metadata:
   name: etcd
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.2.0
-    app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.18"
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/version: v3.6.18
+    helm.sh/chart: etcd-0.2.0
   annotations:
     helm.sh/resource-policy: keep
 automountServiceAccountToken: false
@@ -113,12 +113,12 @@ metadata:
   name: etcd-headless
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.2.0
-    app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.18"
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/version: v3.6.18
+    helm.sh/chart: etcd-0.2.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -139,12 +139,12 @@ metadata:
   name: etcd
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.2.0
-    app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.18"
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/version: v3.6.18
+    helm.sh/chart: etcd-0.2.0
 spec:
   type: ClusterIP
   selector:
@@ -164,12 +164,12 @@ metadata:
   name: etcd
   namespace: default
   labels:
-    helm.sh/chart: etcd-0.2.0
-    app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: etcd
     app.kubernetes.io/component: etcd
-    app.kubernetes.io/version: "v3.6.18"
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/version: v3.6.18
+    helm.sh/chart: etcd-0.2.0
   annotations:
     etcd-usher.io/agent-level: "3"
     etcd-usher.io/replica-count: "3"
@@ -191,9 +191,9 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: etcd
-        app.kubernetes.io/instance: etcd
         app.kubernetes.io/component: etcd
+        app.kubernetes.io/instance: etcd
+        app.kubernetes.io/name: etcd
     spec:
       serviceAccountName: etcd
       automountServiceAccountToken: false
@@ -397,9 +397,9 @@ spec:
       metadata:
         name: data
         labels:
-          app.kubernetes.io/name: etcd
-          app.kubernetes.io/instance: etcd
           app.kubernetes.io/component: etcd
+          app.kubernetes.io/instance: etcd
+          app.kubernetes.io/name: etcd
       spec:
         accessModes:
           - ReadWriteOnce
@@ -420,8 +420,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
-    helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: before-hook-creation
+    helm.sh/hook-weight: "-1"
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false

@@ -81,15 +81,10 @@ metadata:
     {{- with include "etcd.meshLabels" . }}
     {{- . | nindent 4 }}
     {{- end }}
-  annotations:
-    helm.sh/hook: test
-    {{- with $pod.weight }}
-    helm.sh/hook-weight: {{ quote . }}
-    {{- end }}
-    helm.sh/hook-delete-policy: before-hook-creation
-    {{- with merge (dict) .Values.test.annotations (include "etcd.meshAnnotations" . | fromYaml) }}
-    {{- tpl (toYaml .) $ | nindent 4 }}
-    {{- end }}
+  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
+  {{- with $pod.weight }}{{ $_ := set $hook "helm.sh/hook-weight" (toString .) }}{{ end }}
+  {{- $annotations := merge (dict) .Values.test.annotations $hook (include "etcd.meshAnnotations" . | fromYaml) }}
+  annotations: {{- tpl (toYaml $annotations) . | nindent 4 }}
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
