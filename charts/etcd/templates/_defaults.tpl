@@ -3,6 +3,7 @@
 {{- if not (hasKey . "EtcdIsPrepared") }}
 {{- $_ := set . "EtcdIsPrepared" true }}
 {{- include "etcd.fillDefaults" (list .Values (.Files.Get "defaults.yaml" | fromYaml) "") }}
+{{- include "etcd.checkNames" . }}
 {{- end }}
 {{- end }}
 

@@ -1,20 +1,3 @@
-{{- define "etcd.name" -}}
-{{- default .Chart.Name .Values.nameOverride | trunc 63 | trimSuffix "-" -}}
-{{- end }}
-
-{{- /* At most 40 characters, because the pod name (with its ordinal) and the revision name must fit in a DNS
-label. */}}
-{{- define "etcd.fullname" -}}
-{{- $name := include "etcd.name" . -}}
-{{- if .Values.fullnameOverride -}}
-{{- .Values.fullnameOverride | trunc 40 | trimSuffix "-" -}}
-{{- else if contains $name .Release.Name -}}
-{{- .Release.Name | trunc 40 | trimSuffix "-" -}}
-{{- else -}}
-{{- printf "%s-%s" .Release.Name $name | trunc 40 | trimSuffix "-" -}}
-{{- end -}}
-{{- end }}
-
 {{- define "etcd.headless" -}}{{ include "etcd.fullname" . }}-headless{{- end }}
 {{- define "etcd.headlessDomain" -}}{{ include "etcd.headless" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}{{- end }}
 {{- define "etcd.serviceAccount" -}}{{ .Values.serviceAccount.name | default (ternary (include "etcd.fullname" .) "default" .Values.serviceAccount.create) }}{{- end }}

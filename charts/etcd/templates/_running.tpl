@@ -27,7 +27,7 @@ A value that needs a newer agent raises the level, and gets a row in "etcd.agent
 {{- /* Takes the live StatefulSet and the running pod spec. Orphaned pods have only the second. */}}
 {{- define "etcd.recordedAgentLevel" -}}
 {{- with first . }}
-{{- $byChart := ternary "1" "2" (hasPrefix "etcd-0.1." (dig "metadata" "labels" "helm.sh/chart" "" .)) }}
+{{- $byChart := ternary "1" "2" (regexMatch "-0[.]1[.]" (dig "metadata" "labels" "helm.sh/chart" "" .)) }}
 {{- dig "metadata" "annotations" "etcd-usher.io/agent-level" $byChart . }}
 {{- else }}{{ ternary "3" "2" (contains "USHER_RESTART_HUNG_AFTER" (last .)) }}
 {{- end }}
