@@ -50,7 +50,7 @@ def test_schema_and_values_know_the_same_names():
     def is_inside(path):
         return any(path.startswith(other + ".") for other in free)
     foreign = {path for path, part in schema_paths(SCHEMA) if "const" in part}          # names of other charts, each with what to do
-    in_schema = {path for path, _ in schema_paths(SCHEMA) if not is_inside(path)} - {"global", "etcd-usher", "etcd-usher.global"} - foreign
+    in_schema = {path for path, _ in schema_paths(SCHEMA) if not is_inside(path)} - {"global", "enabled", "etcd-usher", "etcd-usher.global"} - foreign
     in_values = {path for path in value_paths(VALUES) if not is_inside(path)}
     assert in_values - in_schema == set()
     assert in_schema - in_values == {"updateStrategy.rollingUpdate", "updateStrategy.rollingUpdate.partition",

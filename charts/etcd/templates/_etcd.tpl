@@ -89,6 +89,10 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- define "etcd.check" -}}
 {{- $problems := list }}
 {{- $v := .Values }}
+{{- /* `enabled` has no default, because a condition with a value overrides the parent's tags. */}}
+{{- if eq (toString $v.enabled) "false" }}
+{{- $problems = append $problems (printf "enabled is false, but Helm still renders this chart. Add `condition: %s.enabled` to the dependency in the parent's Chart.yaml, or remove the value" .Chart.Name) }}
+{{- end }}
 {{- $ours := list "name" "data-dir" "wal-dir" "listen-peer-urls" "listen-client-urls" "initial-advertise-peer-urls" "advertise-client-urls" "initial-cluster" "initial-cluster-state" "initial-cluster-token" "force-new-cluster" "config-file" "discovery" "discovery-srv" "discovery-endpoints" "discovery-token" "discovery-fallback" }}
 {{- range $v.extraArgs }}
 {{- $flag := regexReplaceAll "^-{1,2}([^= ]*).*$" . "${1}" }}

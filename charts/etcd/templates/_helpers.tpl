@@ -130,7 +130,8 @@ explicit user it would get a different one, or root. */}}
 {{- /* The pull secrets of this chart and of a parent chart, given as names or as objects with a name. */}}
 {{- define "etcd.imagePullSecrets" -}}
 {{- $names := list }}
-{{- range concat (.Values.imagePullSecrets | default list) (dig "imagePullSecrets" list (.Values.global | default dict) | default list) }}
+{{- $global := (.Values.global | default dict).imagePullSecrets | default list }}
+{{- range concat .Values.imagePullSecrets (ternary $global (list $global) (kindIs "slice" $global)) }}
 {{- if kindIs "map" . }}{{ $names = append $names .name }}{{ else }}{{ $names = append $names . }}{{ end }}
 {{- end }}
 {{- range $i, $name := uniq $names }}{{ if $i }}{{ "\n" }}{{ end }}- name: {{ toYaml $name }}{{ end }}

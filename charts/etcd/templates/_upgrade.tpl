@@ -3,12 +3,19 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- define "etcd.checkUpgrade" -}}
 {{- with $live := and (ne (toString .Values.checkUpgrade) "false") (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .)) }}
 {{- $problems := list }}
-{{- range list "etcd.tlsProblems" "etcd.caProblems" "etcd.trustProblems" "etcd.versionProblems" "etcd.volumeProblems" "etcd.agentProblems" "etcd.patchProblems" }}
+{{- range list "etcd.otherChartProblems" "etcd.tlsProblems" "etcd.caProblems" "etcd.trustProblems" "etcd.versionProblems" "etcd.volumeProblems" "etcd.agentProblems" "etcd.patchProblems" }}
 {{- $problems = concat $problems (include . (list $ $live) | splitList "\n" | compact) }}
 {{- end }}
 {{- with $problems }}
 {{- fail (printf "\n\nThe running cluster cannot take this upgrade in one step. Nothing was changed.\n  - %s\nIf this check is mistaken, for example because a webhook changes the StatefulSet, set checkUpgrade=false.\n" (join "\n  - " .)) }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* As a subchart, Bitnami's chart gives its StatefulSet the same name, but keeps the data in another directory of the volume. */}}
+{{- define "etcd.otherChartProblems" -}}
+{{- if contains `"mountPath":"/bitnami/etcd","name":"data"` (toJson (last .).spec.template.spec.containers) }}
+{{ printf "the StatefulSet %s is from the Bitnami chart, and this chart would not find its data. Migrate to a new release instead (docs/from-bitnami.md)" (last .).metadata.name }}
 {{- end }}
 {{- end }}
 
