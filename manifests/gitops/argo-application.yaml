@@ -11,12 +11,10 @@ spec:
     helm:
       releaseName: etcd
       valuesObject:
+        # Scale here. A sync undoes `kubectl scale`.
         replicaCount: 3
   destination: {server: https://kubernetes.default.svc, namespace: etcd}
-  # Keeps a sync from undoing `kubectl scale`.
-  ignoreDifferences:
-    - {group: apps, kind: StatefulSet, name: etcd, jsonPointers: [/spec/replicas]}
   syncPolicy:
     automated: {prune: true, selfHeal: true}
     # Do not set Replace=true: it empties the set record.
-    syncOptions: [CreateNamespace=true, RespectIgnoreDifferences=true]
+    syncOptions: [CreateNamespace=true]

@@ -17,12 +17,10 @@ spec:
     spec:
       chart: charts/etcd
       sourceRef: {kind: GitRepository, name: etcd-usher}
-  # Keeps upgrades and drift correction from undoing `kubectl scale`.
   driftDetection:
     mode: enabled
-    ignore:
-      - {paths: [/spec/replicas], target: {kind: StatefulSet}}
   # Do not set `upgrade.force`: it replaces objects, and empties the set record.
   values:
+    # Scale here. Drift correction undoes `kubectl scale`.
     replicaCount: 3
-    scaledBy: kubectl
+    scaledBy: helm

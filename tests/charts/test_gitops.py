@@ -72,3 +72,11 @@ def test_what_there_is_to_copy_fits_the_chart(name, kind, tmp_path):
     path, values = (spec["source"]["path"], spec["source"]["helm"]["valuesObject"]) if kind == "Application" else (spec["chart"]["spec"]["chart"], spec["values"])
     (tmp_path / "values.yaml").write_text(charts.yaml.safe_dump(values))
     assert charts.only(charts.objects("-f", str(tmp_path / "values.yaml"), chart=os.path.join(charts.ROOT, path)), "StatefulSet", "etcd")["spec"]["replicas"] == 3
+
+
+def test_the_replica_count_is_only_in_git():
+    """A count that the tool ignores returns when it recreates the StatefulSet, or rolls back."""
+    application, = charts.read_yaml(GITOPS, "argo-application.yaml")
+    release = charts.only(charts.read_yaml(GITOPS, "flux-helmrelease.yaml"), "HelmRelease")["spec"]
+    assert "ignoreDifferences" not in application["spec"] and application["spec"]["syncPolicy"]["automated"]["selfHeal"]
+    assert release["driftDetection"] == {"mode": "enabled"} and release["values"]["scaledBy"] == "helm"
