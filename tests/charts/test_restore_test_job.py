@@ -34,7 +34,8 @@ def test_no_client_reaches_it_and_it_cannot_write_to_a_backup_volume():
     assert "hostNetwork" not in pod and "tier" not in labels
     assert not any(item["spec"]["selector"].items() <= labels.items() for item in found if item["kind"] == "Service")
     assert {"name": "snapshots", "mountPath": "/backups", "readOnly": True} in pod["containers"][1]["volumeMounts"]
-    assert [rule["ports"] for rule in charts.only(found, "NetworkPolicy")["spec"]["ingress"] for peer in rule.get("from", [])
+    assert len(charts.only(found, "NetworkPolicy", "etcd")["spec"]["ingress"]) == 3, "`kubectl usher values` counts these rules"
+    assert [rule["ports"] for rule in charts.only(found, "NetworkPolicy", "etcd-restore-test")["spec"]["ingress"] for peer in rule.get("from", [])
             if peer["podSelector"]["matchLabels"].items() <= labels.items()] == [[{"port": 2379, "protocol": "TCP"}]]
 
 

@@ -8,6 +8,7 @@ spec:
   podSelector:
     matchLabels: {{- include "etcd.selector" . | nindent 6 }}
   policyTypes: [Ingress]
+  {{- /* `kubectl usher values` recognizes these rules by their number and order. Put a new rule into a policy of its own. */}}
   ingress:
     # The pods of this StatefulSet, whose agents also query each other, and the pod of `helm test`.
     - from:
@@ -19,12 +20,6 @@ spec:
         {{- range $port := list "client" "peer" "usher" }}
         - {port: {{ int (get $.Values.ports $port) }}, protocol: TCP}
         {{- end }}
-    {{- if include "etcd.restoreTest" . }}
-    - from:
-        - podSelector:
-            matchLabels: {{- include "etcd.restoreTestSelector" . | nindent 14 }}
-      ports: [{port: {{ int $.Values.ports.client }}, protocol: TCP}]
-    {{- end }}
     - ports: [{port: {{ int $.Values.ports.client }}, protocol: TCP}]
       {{- with .Values.networkPolicy.clientFrom }}
       from: {{- tpl (toYaml .) $ | nindent 8 }}
@@ -45,4 +40,20 @@ spec:
       {{- with .Values.networkPolicy.metricsFrom }}
       from: {{- tpl (toYaml .) $ | nindent 8 }}
       {{- end }}
+{{- if include "etcd.restoreTest" . }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "etcd.metadata" (list . "-restore-test" (dict)) | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "etcd.selector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {{- include "etcd.restoreTestSelector" . | nindent 14 }}
+      ports: [{port: {{ int $.Values.ports.client }}, protocol: TCP}]
+{{- end }}
 {{- end }}
