@@ -36,6 +36,11 @@ def test_the_copy_of_the_defaults_is_current():
     assert Path(charts.CHART, "defaults.yaml").read_text() == values_table.defaults(VALUES_TEXT), "run tests/charts/values_table.py --write"
 
 
+def test_every_template_restores_the_defaults_first():
+    files = [path for path in Path(charts.CHART, "templates").rglob("*.*") if path.suffix != ".tpl"]
+    assert [path.name for path in files if not path.read_text().startswith('{{- include "etcd.prepare" . }}')] == []
+
+
 @pytest.mark.parametrize("file", ["values-production.yaml", "ci/cert-manager-values.yaml", "ci/monitoring-values.yaml", "ci/migration-target-values.yaml"])
 def test_empty_keys_change_nothing(file):
     given, = charts.read_yaml(charts.CHART, file)

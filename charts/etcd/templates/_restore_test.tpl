@@ -1,25 +1,24 @@
-{{- /* The values under `restoreTest`, and the CronJob's name. Empty if there is no test, as in a rehearsal, which turns the snapshots off.
-The defaults are here because `helm upgrade --reuse-values` from an older chart lacks them. */}}
+{{- /* The values under `restoreTest`, and the CronJob's name. Empty if there is no test, as in a rehearsal, which turns the snapshots off. */}}
 {{- define "etcd.restoreTest" -}}
-{{- $test := .Values.restoreTest | default dict }}
+{{- $test := .Values.restoreTest }}
 {{- if $test.enabled }}
 {{- if ne (include "etcd-usher.settings" . | fromYaml).snapshotEvery "off" }}
 {{- /* A CronJob's name has at most 52 characters. */}}
 name: {{ include "etcd.fullname" . | trunc 39 | trimSuffix "-" }}-restore-test
-schedule: {{ $test.schedule | default "43 5 * * *" | quote }}
-timeout: {{ include "etcd-usher.duration" ($test.timeout | default "4h") | quote }}
-alertAfter: {{ include "etcd-usher.duration" ($test.alertAfter | default "30h") | quote }}
-decryptionKeySecret: {{ $test.decryptionKeySecret | default "" | quote }}
+schedule: {{ $test.schedule | quote }}
+timeout: {{ include "etcd-usher.duration" $test.timeout | quote }}
+alertAfter: {{ include "etcd-usher.duration" $test.alertAfter | quote }}
+decryptionKeySecret: {{ $test.decryptionKeySecret | quote }}
 {{- range list "volume" "podLabels" "podAnnotations" }}
-{{ . }}: {{ get $test . | default dict | toJson }}
+{{ . }}: {{ get $test . | toJson }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "etcd.restoreTestSelector" -}}
-app.kubernetes.io/name: {{ include "etcd.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "etcd.name" . | toYaml }}
+app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 app.kubernetes.io/component: restore-test
 {{- end }}
 

@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- /* The endpoints of a monitor; takes (list $ MONITOR). Ports are given by name, because the Prometheus Operator
 accepts numbers only since 0.79. */}}
 {{- define "etcd.scraped" -}}
@@ -7,8 +8,7 @@ accepts numbers only since 0.79. */}}
   {{- merge (dict "port" . "path" "/metrics" "interval" $monitor.interval) $monitor.endpoint | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}
-{{- /* (list $ ALERT). The default is here because `helm upgrade --reuse-values` from an older chart lacks the value.
-A release replaces it with the page on its documentation site. */}}
+{{- /* (list $ ALERT). A release replaces the default with the page on its documentation site. */}}
 {{- define "etcd.runbookUrl" -}}
 {{- $page := "https://github.com/etcd-usher/etcd-usher/blob/main/docs/monitoring.md" -}}
 {{- with (first .).Values.metrics.prometheusRule.runbookBaseUrl -}}
@@ -21,13 +21,7 @@ A release replaces it with the page on its documentation site. */}}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "etcd.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "etcd.labels" . | nindent 4 }}
-    {{- with $m.podMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "etcd.metadata" (list . "" (dict) $m.podMonitor.labels) | nindent 2 }}
 spec:
   selector:
     matchLabels: {{- include "etcd.selector" . | nindent 6 }}
@@ -38,13 +32,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "etcd.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "etcd.labels" . | nindent 4 }}
-    {{- with $m.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "etcd.metadata" (list . "" (dict) $m.serviceMonitor.labels) | nindent 2 }}
 spec:
   # Only the headless Service has the port `usher`.
   selector:
@@ -57,13 +45,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "etcd.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "etcd.labels" . | nindent 4 }}
-    {{- with $m.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "etcd.metadata" (list . "" (dict) $m.prometheusRule.labels) | nindent 2 }}
 spec:
   groups:
     - name: {{ include "etcd.fullname" . }}

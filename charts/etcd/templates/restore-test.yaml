@@ -1,3 +1,4 @@
+{{- include "etcd.prepare" . }}
 {{- with $test := include "etcd.restoreTest" . | fromYaml }}
 {{- /* The values of a member, but without its addresses, its access to the API, and what only a bootstrap or a migration needs. */}}
 {{- $v := deepCopy (omit $.Values) }}
@@ -34,7 +35,7 @@ spec:
         spec:
           restartPolicy: Never
           # For the bucket's identity. The pod gets no token for the Kubernetes API.
-          serviceAccountName: {{ include "etcd.serviceAccount" . }}
+          serviceAccountName: {{ include "etcd.serviceAccount" . | toYaml }}
           automountServiceAccountToken: false
           enableServiceLinks: false
           {{- with include "etcd.imagePullSecrets" . }}
