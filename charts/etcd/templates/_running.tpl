@@ -73,7 +73,7 @@ restartHungAfter: {{ ternary (printf "%ds" (add 60 (mul $probe.periodSeconds $pr
 {{- /* With fewer nodes than this, the scheduler assumes an empty one. So a skew of 1 allows one pod on each node. */}}
 {{- define "etcd.minDomains" }}101{{ end }}
 
-{{- /* A patch identifies a constraint by its topologyKey alone, so the required rule replaces any other for nodes. Chart 0.2.0 rendered both.
+{{- /* A patch identifies a constraint by its topologyKey alone, so the required rule replaces any other for nodes. An older chart rendered both.
 Its releases keep both, because the patch that removes one deletes the other too. Their live object may have only one, so an annotation marks
 the newer releases. Takes the live StatefulSet and the running pod spec. Orphaned pods have only the second. */}}
 {{- define "etcd.repeatsNodeKey" -}}
