@@ -114,7 +114,12 @@ evaluate_rules() { # OUTPUT
     [ -z "$problems" ] || fail "the agent was not added:"$'\n'"$problems" 3
 }
 
-result_field() { sed -n "s/^$1: \"\\(.*\\)\"\$/\\1/p" "$scratch/result" | base64 --decode; } # NAME
+result_field() { sed -n "s/^$1: \"\\(.*\\)\"\$/\\1/p" "$scratch/result" | decode_base64; } # NAME
+
+# BusyBox has only -d, which older versions of macOS take for "debug".
+decode_base64() {
+    if base64 --decode </dev/null >/dev/null 2>&1; then base64 --decode; else base64 -d; fi
+}
 
 # Helm 3 takes the path of a program without arguments. Helm 4 takes the name of a plugin, whose manifest Helm 3 rejects.
 install_post_renderer() {

@@ -67,7 +67,7 @@ check_running_hooks() {
     [ -z "$hooks" ] || report_check stop "a preStop hook would remove the member of: $hooks. Remove the hook in a separate upgrade, and wait for the rollout"
 }
 
-print_check_pod() { set_field pod | base64 --decode; }
+print_check_pod() { set_field pod | decode_base64; }
 
 # A pod from an interrupted run may have other settings.
 start_check_pod() {

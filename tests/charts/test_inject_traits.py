@@ -1,0 +1,30 @@
+"""`kubectl usher inject` on small manifests with the traits of public charts. kube/test_inject_manifests.py runs such traits on pods."""
+import shutil
+
+import charts
+import pytest
+from inject_inputs import IMAGE, PLAIN, PLUGIN, Input, environment, inject, settings_of
+
+PASSWORD = {"secretKeyRef": {"name": "root", "key": "word"}}
+
+
+def accepted(folder, source, *flags):
+    """Returns the containers by name, all objects, and the summary."""
+    done = inject(folder, source.text(), *flags)
+    assert done.returncode == 0, done.stderr
+    objects = charts.objects_in(done.stdout)
+    return charts.containers_of(charts.pod_of(objects)), objects, done.stderr
+
+
+def refusal(folder, source, *flags):
+    done = inject(folder, source.text(), *flags)
+    assert (done.returncode, done.stdout) == (3, ""), done.stderr
+    return done.stderr
+
+
+def test_base64_without_long_options(tmp_path):
+    env = environment(tmp_path)
+    program = tmp_path / "helm3/base64"
+    program.write_text(f'#!/bin/sh\ncase $1 in --*) exit 1 ;; esac\nexec {shutil.which("base64")} "$@"\n')
+    program.chmod(0o755)
+    assert IMAGE in charts.output_of(str(PLUGIN), "inject", "--image", IMAGE, input=PLAIN, env=env)
