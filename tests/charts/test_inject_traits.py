@@ -28,3 +28,10 @@ def test_base64_without_long_options(tmp_path):
     program.write_text(f'#!/bin/sh\ncase $1 in --*) exit 1 ;; esac\nexec {shutil.which("base64")} "$@"\n')
     program.chmod(0o755)
     assert IMAGE in charts.output_of(str(PLUGIN), "inject", "--image", IMAGE, input=PLAIN, env=env)
+
+
+def test_a_password_that_only_a_removed_probe_uses(tmp_path):
+    source = Input().env(ETCD_ROOT_PASSWORD=PASSWORD).container(readinessProbe={"exec": {"command": ["etcdctl", "--user=root:$(ETCD_ROOT_PASSWORD)"]}})
+    found, objects, _ = accepted(tmp_path, source)
+    assert "ETCDCTL_PASSWORD" in settings_of(found["usher"], objects) and "ETCD_ROOT_PASSWORD" not in str(found["store"])
+    assert "cannot be removed" in refusal(tmp_path, source.env(ETCDCTL_USER="root:$(ETCD_ROOT_PASSWORD)"))

@@ -144,7 +144,7 @@
   {{ if and (hasKey .settings "ETCD_ROOT_PASSWORD") (not (hasKey . "passwordIndex")) }}
     {{ include "inject.refuse" (list . "ETCD_ROOT_PASSWORD reaches etcd through envFrom, and etcd logs unknown variables with their values."
         "Give it in `env` instead") }}
-  {{ else if contains "$(ETCD_ROOT_PASSWORD)" (toJson .etcd) }}
+  {{ else if contains "$(ETCD_ROOT_PASSWORD)" (toJson (list .words .etcd.env .etcd.volumeMounts (.etcd.lifecycle).postStart)) }}
     {{ include "inject.refuse" (list . "etcd would log ETCD_ROOT_PASSWORD, but it cannot be removed, because the container refers to it."
         "Give the variable another name, and pass --password-secret=SECRET:KEY") }}
   {{ end }}
