@@ -35,3 +35,10 @@ def test_a_password_that_only_a_removed_probe_uses(tmp_path):
     found, objects, _ = accepted(tmp_path, source)
     assert "ETCDCTL_PASSWORD" in settings_of(found["usher"], objects) and "ETCD_ROOT_PASSWORD" not in str(found["store"])
     assert "cannot be removed" in refusal(tmp_path, source.env(ETCDCTL_USER="root:$(ETCD_ROOT_PASSWORD)"))
+
+
+@pytest.mark.parametrize("image", ["registry.example:5000/etcdbrctl:v0.24.8", "example/etcdbrctl@sha256:0a"])
+def test_a_managing_sidecar_that_uses_its_entry_point(tmp_path, image):
+    source = Input()
+    source.pod["containers"].append({"name": "backup", "image": image, "args": ["server", "--data-dir=/data"]})
+    assert "container/backup" in refusal(tmp_path, source)

@@ -122,11 +122,13 @@
   {{ end }}
 {{ end }}
 
-{{/* (list SET POD CONTAINER): prints the container's command and hooks, and the files that it mounts from the input. */}}
+{{/* (list SET POD CONTAINER): prints the container's command and hooks, and the files that it mounts from the input.
+Without a command, the image's name stands for its entry point. */}}
 {{- define "inject.scriptsOf" }}
   {{- $container := last . }}
   {{- $hooks := $container.lifecycle | default dict }}
-  {{- range list $container.command $container.args (($hooks.postStart).exec).command (($hooks.preStop).exec).command }}
+  {{- $program := regexFind "^[^:@]*" (toString $container.image | base) }}
+  {{- range list ($container.command | default (list $program)) $container.args (($hooks.postStart).exec).command (($hooks.preStop).exec).command }}
     {{- print (join " " (. | default list)) " " }}
   {{- end }}
   {{- $mounted := list }}
