@@ -37,6 +37,7 @@ check_set() {
         fail "cannot read the StatefulSet $to_set in $(namespace_text). --check is for a cluster that runs; a new one needs no check."
     to_space=${live% *} replicas=${live#* }
     say "statefulset/$to_set in $(namespace_text):"
+    report_manifest_warnings
     check_kubernetes_version
     check_running_hooks
     if [ "$(set_field hasReplicas)" = true ] && [ "$(set_field replicas)" != "$replicas" ]; then
@@ -46,6 +47,14 @@ check_set() {
     check_members "$(set_field start)" "$replicas"
     [ -z "$snapshot_file" ] || [ "$check_status" -ne 0 ] || download_snapshot "$snapshot_file"
     delete_helper_pod
+}
+
+report_manifest_warnings() {
+    local index=0 text
+    while text=$(set_field "warnings.$index"); do
+        report_check warn "$text"
+        index=$((index + 1))
+    done
 }
 
 check_kubernetes_version() {

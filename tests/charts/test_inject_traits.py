@@ -4,8 +4,10 @@ import shutil
 import charts
 import pytest
 from inject_inputs import IMAGE, PLAIN, PLUGIN, Input, environment, inject, settings_of
+from test_inject import by_name, kustomize
 
 PASSWORD = {"secretKeyRef": {"name": "root", "key": "word"}}
+HOST = "NAME-7.kv-peers.team.svc.corp.example"
 
 
 def accepted(folder, source, *flags):
@@ -42,3 +44,52 @@ def test_a_managing_sidecar_that_uses_its_entry_point(tmp_path, image):
     source = Input()
     source.pod["containers"].append({"name": "backup", "image": image, "args": ["server", "--data-dir=/data"]})
     assert "container/backup" in refusal(tmp_path, source)
+
+
+def advertising(host):
+    return Input().flags(initial_advertise_peer_urls=f"http://{host}:2380", advertise_client_urls="http://$(ME):12379")
+
+
+def in_the_command(source):
+    return source.container(command=["etcd", *source.etcd.pop("args")])
+
+
+OTHER_SPELLINGS = {
+    "bare name": advertising("$(ME)"),
+    "shorter name": in_the_command(advertising("$(ME).kv-peers")),
+    "longer name": advertising("$(ME).kv-peers.team.svc.corp.example."),
+    "address": advertising("$(IP)").env(IP={"fieldRef": {"fieldPath": "status.podIP"}}),
+    "variables": advertising("$(ME)").bitnami("8.12.0").env(ETCD_ROOT_PASSWORD=PASSWORD),
+}
+
+
+@pytest.mark.parametrize("name", OTHER_SPELLINGS)
+def test_etcd_and_the_agent_use_the_registered_host(tmp_path, name):
+    found, objects, _ = accepted(tmp_path, OTHER_SPELLINGS[name])
+    agent, etcd = settings_of(found["usher"], objects), settings_of(found["store"], objects)
+    assert agent["USHER_PEER_URL"] == etcd["ETCD_INITIAL_ADVERTISE_PEER_URLS"] == f"http://{HOST}:2380"
+    assert agent["USHER_CLIENT_URL"] == etcd["ETCD_ADVERTISE_CLIENT_URLS"] == f"http://{HOST}:12379"
+
+
+def test_a_corrected_value_that_is_a_separate_argument(tmp_path):
+    source = Input().flags(initial_advertise_peer_urls=None)
+    source.etcd["args"][:0] = ["--initial-advertise-peer-urls", "http://$(ME):2380"]
+    expected = [word.replace("//$(ME):", "//$(POD_NAME).kv-peers.team.svc.corp.example:") for word in source.etcd["args"]]
+    assert accepted(tmp_path, source)[0]["store"]["args"] == expected
+
+
+@pytest.mark.parametrize("name", ["shorter name", "variables"])
+def test_the_patches_correct_the_urls_too(tmp_path, kubectl, name):
+    source = OTHER_SPELLINGS[name]
+    assert by_name(charts.objects_in(kustomize(kubectl, tmp_path, source, source).stdout)) == by_name(accepted(tmp_path, source)[1])
+
+
+def test_a_name_in_another_domain_is_kept(tmp_path):
+    found, objects, summary = accepted(tmp_path, advertising("$(ME).west.example"))
+    assert settings_of(found["usher"], objects)["USHER_PEER_URL"] == "http://NAME-7.west.example:2380" and "warning: kv-0 advertises" in summary
+
+
+def test_a_bare_name_without_an_entry_needs_a_service(tmp_path):
+    source = advertising("$(ME)").flags(initial_cluster=None)
+    assert "$(POD_NAME).kv-peers" in refusal(tmp_path, source)
+    assert accepted(tmp_path, source.add("Service", "kv-0"))[0]["store"]["args"] == source.etcd["args"]

@@ -77,6 +77,8 @@
     {{/* All pods mount the same certificate, unless its path contains their name. */}}
     {{ if not (contains "$(" (get .settings "ETCD_CERT_FILE")) }}
       {{ $url := .ownClientUrl | default (regexFind "https://[^,$]*:" $advertised) }}
+      {{/* The certificate was issued for the name that the chart advertises. */}}
+      {{ if .corrected.ETCD_ADVERTISE_CLIENT_URLS }}{{ $url = "https://$(POD_NAME)" }}{{ end }}
       {{ $_ := set .agent.tls "serverName" (regexReplaceAll "^https?://([^:/]*).*" $url "${1}") }}
     {{ end }}
   {{ else if .run.options.clientSecret }}

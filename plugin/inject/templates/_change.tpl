@@ -45,6 +45,9 @@
     {{ if not (has .name ($.envNames | default list)) }}{{ $env = append $env . }}{{ end }}
   {{ end }}
   {{ include "inject.append" (list $place "env" $env) }}
+  {{ range keys .corrected | sortAlpha }}
+    {{ include (ternary "inject.changeFlag" "inject.changeVariable" (hasKey $.flagOf .)) (list $ .) }}
+  {{ end }}
   {{ include "inject.append" (list $place "volumeMounts" (include "etcd-usher.launcherVolumeMounts" .library | fromYamlArray)) }}
   {{ include "inject.merge" (list $place "lifecycle" (include "etcd-usher.lifecycle" .library | fromYaml)) }}
 
@@ -53,6 +56,29 @@
   {{ include "inject.remove" (list $place "readinessProbe") }}
   {{ include "inject.remove" (list $place "livenessProbe") }}
   {{ include "inject.note" (list . "etcd starts through the launcher, gets the agent's preStop hook, and leaves its probes to the agent") }}
+{{ end }}
+
+{{/* (list SET NAME): writes a corrected setting. `words` is the end of the command and the arguments together. */}}
+{{ define "inject.changeFlag" }}
+  {{ $set := first . }}
+  {{ $flag := get $set.flagOf (last .) }}
+  {{ $word := print $flag.prefix (get $set.settings (last .)) }}
+  {{ $index := sub (len ($set.etcd.args | default list)) (sub (len $set.words) $flag.index) }}
+  {{ if ge $index 0 }}
+    {{ include "inject.replaceItem" (list $set.etcdPlace "args" $index $word) }}
+  {{ else }}
+    {{ include "inject.replaceItem" (list $set.etcdPlace "command" (add (len $set.etcd.command) $index) $word) }}
+  {{ end }}
+{{ end }}
+
+{{/* (list SET NAME): writes a corrected setting. The variable moves to the end, because it refers to POD_NAME. */}}
+{{ define "inject.changeVariable" }}
+  {{ $set := first . }}
+  {{ $name := last . }}
+  {{ range $index := until (len $set.etcd.env) | reverse }}
+    {{ if eq (toString (index $set.etcd.env $index).name) $name }}{{ include "inject.removeItem" (list $set.etcdPlace "env" $index) }}{{ end }}
+  {{ end }}
+  {{ include "inject.append" (list $set.etcdPlace "env" (list (dict "name" $name "value" (get $set.settings $name)))) }}
 {{ end }}
 
 {{/* The agent starts after the chart's init containers, which may prepare the volume. */}}

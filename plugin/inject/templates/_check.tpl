@@ -25,6 +25,7 @@ DNS names, and uses nothing that `inject` adds. */}}
       "name" .name "namespace" .document.namespace "container" .etcd.name "hasReplicas" (not (kindIs "invalid" $statefulSet.replicas))
       "replicas" (int $statefulSet.replicas) "start" (int ($statefulSet.ordinals).start)
       "member" .agent.name "peerUrl" .agent.peerUrl "clientUrl" .ownClientUrl "etcdFlags" (join " " $flags)
+      "warnings" (.warnings | default list)
       "enablesAuth" (eq (toString .agentEnv.USHER_ENABLE_AUTH) "true")
       "pod" (dict "apiVersion" "v1" "kind" "Pod" "metadata" $metadata "spec" $spec | toJson | b64enc)) }}
 {{ end }}

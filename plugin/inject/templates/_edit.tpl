@@ -105,6 +105,16 @@ later must not be overwritten. */}}
   {{ $_ := set $place.value (index . 1) (concat (slice $items 0 (last .)) (slice $items (add1 (last .)))) }}
 {{ end }}
 
+{{/* (list PLACE KEY INDEX ITEM) */}}
+{{ define "inject.replaceItem" }}
+  {{ $place := first . }}
+  {{ $items := get $place.value (index . 1) }}
+  {{ $index := index . 2 }}
+  {{ $path := printf "%s/%d" (include "inject.pointer" .) $index }}
+  {{ include "inject.record" (list $place.document (dict "op" "replace" "path" $path "value" (last .))) }}
+  {{ $_ := set $place.value (index . 1) (concat (slice $items 0 $index) (list (last .)) (slice $items (add1 $index))) }}
+{{ end }}
+
 {{/* (list PLACE KEY ENTRIES): adds to the map under KEY. */}}
 {{ define "inject.merge" }}
   {{ $place := first . }}

@@ -9,7 +9,7 @@
     {{ range $step := list "readSettings" "refuseConflicts" "chartRules" "refuseOtherCommands" "refuseOtherManagers" }}
       {{ include (print "inject." $step) $set }}
     {{ end }}
-    {{ range $step := list "member" "clientAccess" "credentials" "user" "change" "summary" }}
+    {{ range $step := list "peerUrl" "member" "clientUrl" "clientAccess" "credentials" "user" "change" "summary" }}
       {{ if not $set.isUnreadable }}
         {{ include (print "inject." $step) $set }}
       {{ end }}
@@ -46,6 +46,11 @@
   {{ include "inject.push" (list (first .) "notes" (rest . | join " ")) }}
 {{ end }}
 
+{{/* (list SET WORD...): a line of the summary that --check prints too. */}}
+{{ define "inject.warn" }}
+  {{ include "inject.push" (list (first .) "warnings" (rest . | join " ")) }}
+{{ end }}
+
 {{ define "inject.summary" }}
   {{ $env := .agentEnv }}
   {{ $lines := list (printf "%s: added etcd-usher beside the container %q" .title .etcd.name) }}
@@ -58,6 +63,9 @@
   {{ $lines = append $lines (print "  etcd user       " ($env.USHER_USER | default (ternary "the certificate's common name" "none" (hasKey $env "USHER_CERT")))) }}
   {{ range .notes }}
     {{ $lines = append $lines (print "  - " .) }}
+  {{ end }}
+  {{ range .warnings }}
+    {{ $lines = append $lines (print "  warning: " .) }}
   {{ end }}
   {{ $_ := set .run "notes" (concat .run.notes $lines) }}
 {{ end }}

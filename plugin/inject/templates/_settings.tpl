@@ -82,7 +82,8 @@ that the input does not reveal becomes $(?NAME). */}}
   {{- end }}
 {{- end }}
 
-{{/* Also sets `words`, etcd's command line as written. It lacks the program if the image supplies that. */}}
+{{/* Also sets `words`, etcd's command line as written. It lacks the program if the image supplies that.
+`flagOf` has the position of each flag's value in `words`, and the text before the value. */}}
 {{ define "inject.readFlags" }}
   {{ $set := . }}
   {{ $variables := deepCopy .settings }}
@@ -90,6 +91,7 @@ that the input does not reveal becomes $(?NAME). */}}
   {{ $_ := set . "chartWords" $words }}
   {{ with .run.options.command }}{{ $words = regexFindAll "\\S+" . -1 }}{{ end }}
   {{ $_ = set . "words" $words }}
+  {{ $_ = set . "flagOf" dict }}
   {{ $pending := "" }}
   {{ range $index, $word := $words }}
     {{ $text := include "inject.expand" (list $variables $word) }}
@@ -105,6 +107,7 @@ that the input does not reveal becomes $(?NAME). */}}
     {{ end }}
     {{ if $name }}
       {{ $_ := set $set.settings $name $text }}
+      {{ $_ = set $set.flagOf $name (dict "index" $index "prefix" $flag) }}
       {{ if and $flag $set.run.options.command (get $variables $name) }}
         {{ include "inject.refuse" (list $set "--command has" (trimSuffix "=" $flag) "and the container has the variable" $name "but etcd accepts only one. Omit the flag") }}
       {{ end }}
