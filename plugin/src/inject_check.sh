@@ -150,7 +150,8 @@ check_members() { # FIRST-ORDINAL REPLICAS
         [ -n "$id" ] || report_check stop "no member has the peer URL of $to_set-$ordinal, $(for_pod peerUrl "$ordinal"). Compare it with \`etcdctl member list\`"
         unmatched=$(grep -vxF "$id" <<<"$unmatched") text="$text${text:+, }$to_set-$ordinal is ${id:-missing}"
     done
-    [ -z "$unmatched" ] || report_check stop "these members belong to no pod: $(paste -sd' ' - <<<"$unmatched"). Remove them, or correct the replica count"
+    [ -z "$unmatched" ] || report_check stop "these members belong to no pod: $(paste -sd' ' - <<<"$unmatched")." \
+        "They may be running under other peer URLs. Make the manifests' peer URL and replica count match \`etcdctl member list\`"
     [ -n "$unmatched" ] || [[ $text == *missing* ]] || report_check ok "each pod has a member: $text"
 }
 

@@ -44,3 +44,8 @@ def test_a_refusal_is_not_reported_as_acceptance():
 def test_authentication_that_the_agent_would_enable(check_auth, code, verdict):
     result, said = check(check_auth=check_auth)
     assert result == code and "authentication" in said[verdict], said
+
+
+def test_the_removal_of_a_responding_member_is_not_advised():
+    code, said = check("other-changers note -,a1,b2 no agent")
+    assert code == 3 and "belong to no pod: b2" in said["stop"] and "remove" not in said["stop"].lower(), said
