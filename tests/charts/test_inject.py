@@ -158,8 +158,12 @@ def test_the_network_policy_never_blocks_what_the_chart_allows(injected):
     policy = charts.only(found, "NetworkPolicy", "kv-usher")["spec"]
     new_labels = etcd_set(found)["spec"]["template"]["metadata"]["labels"].items() - source.template["metadata"]["labels"].items()
     assert new_labels and policy["podSelector"] == {"matchLabels": dict(new_labels)}
-    assert (policy["ingress"][0], policy["egress"][0]) == (clients, dns)
-    assert {port["port"] for rule in policy["egress"][1:] for port in rule["ports"]} == {12379, 2383, 443, 6443}
+    members = [{"podSelector": {"matchLabels": {"app": "kv"}}}]
+    assert policy["policyTypes"] == ["Egress"] and policy["egress"][0] == {"to": members}
+    assert {port["port"] for rule in policy["egress"][1:] for port in rule["ports"]} == {53, 5353, 443, 6443}
+    agents = {"from": members, "ports": [{"port": port, "protocol": "TCP"} for port in (12379, 2383)]}
+    assert charts.only(found, "NetworkPolicy", "kv")["spec"] == {**source.objects[-2]["spec"], "ingress": [clients, agents]}
+    assert charts.only(found, "NetworkPolicy", "web") == source.objects[-1]
 
 
 def by_name(objects):

@@ -93,3 +93,17 @@ def test_a_bare_name_without_an_entry_needs_a_service(tmp_path):
     source = advertising("$(ME)").flags(initial_cluster=None)
     assert "$(POD_NAME).kv-peers" in refusal(tmp_path, source)
     assert accepted(tmp_path, source.add("Service", "kv-0"))[0]["store"]["args"] == source.etcd["args"]
+
+
+def admitting(*clients):
+    peers = [{"podSelector": {"matchLabels": {"app": name}}} for name in clients]
+    return Input().add("NetworkPolicy", "kv", spec={"podSelector": {}, "ingress": [{"from": peers}], "egress": [{"to": peers}]})
+
+
+def test_committed_patches_follow_the_policy_of_the_chart(tmp_path, kubectl):
+    done = kustomize(kubectl, tmp_path, admitting("shop", "former-client"), admitting("shop"))
+    assert done.returncode == 0 and "former-client" not in done.stdout, done.stderr
+    assert "2383" in str(charts.only(charts.objects_in(done.stdout), "NetworkPolicy", "kv"))
+
+    without_policy = charts.objects_in(kustomize(kubectl, tmp_path, admitting("shop"), Input()).stdout)
+    assert charts.only(without_policy, "NetworkPolicy")["spec"]["policyTypes"] == ["Egress"]
