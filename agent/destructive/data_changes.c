@@ -50,6 +50,16 @@ static int lock_database(const char *data_dir, struct usher_error *err)
     return fd;
 }
 
+/* Start scripts, such as Bitnami's, cache the member ID beside member/. If they run again after the agent is removed,
+ * they fail on an outdated ID, but not on a missing file. A failure here must not prevent a rejoin or a restore. */
+static void remove_cached_member_id(const char *data_dir)
+{
+    char path[PATH_TEXT_BYTES + 16];
+
+    snprintf(path, sizeof path, "%s/member_id", data_dir);
+    (void)unlink(path);
+}
+
 /* --- Archiving --- */
 /* Archives are pruned by the time in their names, so a new one must sort last even if the clock was set back. */
 static int64_t time_of_archive(const char *newest)
@@ -144,6 +154,7 @@ bool data_dir_archive(const char *data_dir, const char *wal_dir, const char *why
     lock = lock_database(data_dir, err);
     if (lock == -1)
         return false;
+    remove_cached_member_id(data_dir);
     name_archive(data_dir, separate_wal, newest, why, id, archive);
     is_done = move_into_archive(data_dir, separate_wal, archive, err);
     /* An empty archive would count as evidence of an earlier cluster. If the WAL was moved, it stays for the retry. */
@@ -185,6 +196,7 @@ bool data_dir_delete_member(const char *data_dir, const char *wal_dir, bool even
     if (lock == -1)
         return false;
     snprintf(member, sizeof member, "%s/member", data_dir);
+    remove_cached_member_id(data_dir);
     is_done = drop_wal(data_dir, wal_dir, err) && data_dir_remove_tree(member, err);
     if (lock >= 0)
         close(lock);

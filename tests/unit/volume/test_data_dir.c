@@ -54,6 +54,23 @@ static void an_archive_is_one_rename(void **state)
     assert_true(scratch_exists(scratch_path("%s/member/wal/0.wal", path)));
 }
 
+static void a_cached_member_id_goes_with_its_data(void **state)
+{
+    const char *data_dir = *state;
+    struct usher_error err = {0};
+    char path[512] = "";
+
+    create_member(data_dir);
+    scratch_write(scratch_path("%s/member_id", data_dir), "abc", 3);
+    assert_true(data_dir_archive(data_dir, "", "replaced", id, path, sizeof path, &err));
+    assert_false(scratch_exists(scratch_path("%s/member_id", data_dir)));
+
+    create_member(data_dir);
+    scratch_write(scratch_path("%s/member_id", data_dir), "abc", 3);
+    assert_true(data_dir_delete_member(data_dir, "", true, &err));
+    assert_false(scratch_exists(scratch_path("%s/member_id", data_dir)));
+}
+
 static void a_separate_wal_moves_inside_its_volume(void **state)
 {
     const char *data_dir = scratch_path("%s/data", (const char *)*state),
@@ -354,6 +371,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         ROW(an_archive_is_one_rename),
+        ROW(a_cached_member_id_goes_with_its_data),
         ROW(a_separate_wal_moves_inside_its_volume),
         ROW(an_interrupted_archive_is_completed),
         ROW(a_running_etcd_is_left_alone),
