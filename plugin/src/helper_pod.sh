@@ -1,7 +1,9 @@
-# A temporary pod that runs etcd-usher while no pod of the target StatefulSet has started.
+# A temporary pod that runs etcd-usher while no pod of the target StatefulSet does. It is built from `parts`, which has lines
+# of "NAME VALUE". They come from the running StatefulSet, or from the manifests (plugin/inject/templates/_check.tpl).
 helper_pod='' has_helper_pod=''
 
 field() { [ -z "$2" ] || printf ',"%s":%s' "$1" "$2"; }
+text_field() { field "$1" "${2:+\"$2\"}"; }
 
 # Adds the mounts of etcd's Secrets, so that preflight can check the peer certificate. The agent's own container never has that key.
 with_etcd_secrets() { # MOUNTS, as a JSON array
@@ -20,10 +22,11 @@ with_etcd_secrets() { # MOUNTS, as a JSON array
 helper_parts() {
     local name pod=.spec.template.spec usher='[?(@.name=="usher")]' end='{"\n"}' paths
     paths="labels {.spec.template.metadata.labels}${end}service {.spec.serviceName}${end}claims {.spec.volumeClaimTemplates[*].metadata.name}$end"
-    for name in volumes serviceAccountName dnsPolicy securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do
+    paths="${paths}annotations {.spec.template.metadata.annotations}$end{range $pod.volumes[*]}volume {.name} {@}$end{end}"
+    for name in serviceAccountName dnsPolicy securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do
         paths="$paths$name {$pod.$name}$end"
     done
-    for name in image env volumeMounts securityContext resources; do
+    for name in image imagePullPolicy env volumeMounts securityContext resources; do
         paths="${paths}usher.$name {$pod.initContainers$usher.$name}{$pod.containers$usher.$name}$end"
     done
     name='env[?(@.name=="POD_NAME")]'
@@ -39,31 +42,65 @@ helper_variables() {
     printf '%s{"name":"POD_NAME","value":"%s-0"}%s' "${variables%%"$pod_name"*}" "$to_set" "${variables#*"$pod_name"}"
 }
 
+# An empty volume replaces each claim. As in a StatefulSet, a claim overrides a volume with the same name.
+helper_volumes() {
+    local claims name volume volumes=''
+    claims=$(helper_part claims)
+    while read -r name volume; do
+        [[ -z $volume || " $claims " == *" $name "* ]] || volumes="$volumes,$volume"
+    done <<<"$(helper_part volume)"
+    for name in $claims; do volumes="$volumes,{\"name\":\"$name\",\"emptyDir\":{}}"; done
+    say "[${volumes#,}]"
+}
+
+# The annotations that decide whether a service mesh intercepts the pod's connections. Others may name a container that
+# this pod lacks, or claim a member's address.
+mesh_annotations() {
+    local key value annotations=''
+    while read -r key value; do
+        key=${key//%./.}
+        case $key in
+            */inject | */connect-inject | */sidecar-injection | traffic.*/* | config.linkerd.io/skip-*)
+                annotations="$annotations,\"$key\":$(text_as_json "$value")"
+                ;;
+        esac
+    done <<<"$(helper_part annotations | read_json object)"
+    say "{${annotations#,}}"
+}
+
+# The pod has the members' labels, which let it through the NetworkPolicies. Their anti-affinity can therefore keep it off
+# every node, unless NODE bypasses the scheduler. With the part `service`, it gets the first member's DNS name.
+print_helper_pod() { # LABELS MOUNTS NODE
+    local name service
+    service=$(helper_part service)
+    printf '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s","labels":%s,"annotations":%s}' "$helper_pod" "$1" "$(mesh_annotations)"
+    printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200'
+    [ -z "$service" ] || printf ',"hostname":"%s-0","subdomain":"%s"' "$to_set" "$service"
+    printf ',"readinessGates":[{"conditionType":"etcd-usher.io/never"}]' # never ready, so it gets no client traffic
+    printf ',"enableServiceLinks":false,"automountServiceAccountToken":false,"terminationGracePeriodSeconds":1'
+    text_field nodeName "$3"
+    for name in serviceAccountName dnsPolicy; do text_field $name "$(helper_part $name)"; done
+    for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(helper_part $name)"; done
+    printf ',"volumes":%s,"containers":[{"name":"usher","command":["etcd-usher","errand"]' "$(helper_volumes)"
+    for name in image imagePullPolicy; do text_field $name "$(helper_part "usher.$name")"; done
+    field env "$(helper_variables)"
+    field volumeMounts "$2"
+    for name in securityContext resources; do field $name "$(helper_part "usher.$name")"; done
+    printf '}]}}'
+}
+
 # The pod takes the place of the first member: it has the same DNS name in the headless Service, and the same settings.
 helper_pod_manifest() {
-    local parts volumes labels mounts name
+    local parts labels mounts first node=''
     parts=$(helper_parts) || return
-    volumes=$(helper_part volumes) labels=$(helper_part labels) mounts=$(helper_part usher.volumeMounts)
-    volumes=${volumes#[} volumes=${volumes%]}
-    for name in $(helper_part claims); do volumes="$volumes${volumes:+,}{\"name\":\"$name\",\"emptyDir\":{}}"; done
+    labels=$(helper_part labels) mounts=$(helper_part usher.volumeMounts)
     if [ "$command" = migrate ]; then
         labels="${labels%\}},\"statefulset.kubernetes.io/pod-name\":\"$to_set-0\"}" # for the load balancer of the first pod
         mounts=$(with_etcd_secrets "$mounts")
+        first=$(pods_of target | sed -n 1p) # if it waits for the migration, it has a node already
+        [ -z "$first" ] || node=$(kubectl_target get pod "$first" --ignore-not-found -o 'jsonpath={.spec.nodeName}')
     fi
-    printf '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s","labels":%s}' "$helper_pod" "$labels"
-    printf ',"spec":{"restartPolicy":"Never","activeDeadlineSeconds":7200,"hostname":"%s-0","subdomain":"%s"' "$to_set" "$(helper_part service)"
-    printf ',"readinessGates":[{"conditionType":"etcd-usher.io/never"}]' # never ready, so it gets no client traffic
-    # A first pod that waits for the migration has a node already. Its anti-affinity could keep this pod off every node.
-    name=$([ "$command" != migrate ] || pods_of target | sed -n 1p)
-    [ -z "$name" ] || field nodeName "$(kubectl_target get pod "$name" --ignore-not-found -o 'jsonpath={.spec.nodeName}' | sed 's/..*/"&"/')"
-    printf ',"enableServiceLinks":false,"automountServiceAccountToken":false,"terminationGracePeriodSeconds":1'
-    for name in serviceAccountName dnsPolicy; do field $name "$(helper_part $name | sed 's/..*/"&"/')"; done
-    for name in securityContext hostAliases dnsConfig imagePullSecrets nodeSelector tolerations; do field $name "$(helper_part $name)"; done
-    printf ',"volumes":[%s],"containers":[{"name":"usher","image":"%s","command":["etcd-usher","errand"]' "$volumes" "$(helper_part usher.image)"
-    field env "$(helper_variables)"
-    field volumeMounts "$mounts"
-    for name in securityContext resources; do field $name "$(helper_part "usher.$name")"; done
-    printf '}]}}'
+    print_helper_pod "$labels" "$mounts" "$node"
 }
 
 start_helper_pod() { # FUNCTION that prints the manifest

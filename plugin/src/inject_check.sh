@@ -76,7 +76,19 @@ check_running_hooks() {
     [ -z "$hooks" ] || report_check stop "a preStop hook would remove the member of: $hooks. Remove the hook in a separate upgrade, and wait for the rollout"
 }
 
-print_check_pod() { set_field pod | decode_base64; }
+# Prints the node of a ready member that has a required anti-affinity, if there is one.
+exclusive_node() {
+    local fields='{.metadata.ownerReferences[0].name} {.status.conditions[?(@.type=="Ready")].status} {.spec.nodeName}'
+    local rule='{.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution}'
+    kubectl_target get pods -o "jsonpath={range .items[*]}$fields $rule{\"\\n\"}{end}" |
+        awk -v set="$to_set" '$1 == set && $2 == "True" && NF > 3 { node = $3 } END { print node }'
+}
+
+print_check_pod() {
+    local parts
+    parts=$(set_field parts | decode_base64)
+    print_helper_pod "$(helper_part labels)" "$(helper_part usher.volumeMounts)" "$(exclusive_node)"
+}
 
 # A pod from an interrupted run may have other settings.
 start_check_pod() {

@@ -141,3 +141,13 @@ def test_the_temporary_pod_takes_the_name_of_the_first(user, pod_name):
     parts = f'usher.env [{{"name":"A","value":"*"}},{pod_name},{{"name":"B"}}]\nusher.podName {pod_name}\n'
     out = shell(user, "parts=$(cat); helper_variables", parts)[1]
     assert json.loads(out) == [{"name": "A", "value": "*"}, {"name": "POD_NAME", "value": "etcd-0"}, {"name": "B"}]
+
+
+def test_the_helper_pod_keeps_mesh_annotations_and_mounts_no_claim(user):
+    mesh = {"sidecar.istio.io/inject": "false", "linkerd.io/inject": "disabled", "traffic.sidecar.istio.io/includeInboundPorts": ""}
+    annotations = json.dumps({**mesh, "container.apparmor.security.beta.kubernetes.io/etcd": "runtime/default"})
+    parts = f'annotations {annotations}\nclaims data\nvolume data {{"name":"data","persistentVolumeClaim":{{}}}}\nvolume tls {{"name":"tls"}}\n'
+    pod = json.loads(shell(user, "parts=$(cat); print_helper_pod {} [] node-1", parts)[1])
+    assert pod["metadata"]["annotations"] == mesh
+    assert pod["spec"]["volumes"] == [{"name": "tls"}, {"name": "data", "emptyDir": {}}]
+    assert pod["spec"]["nodeName"] == "node-1" and "hostname" not in pod["spec"]

@@ -1,18 +1,11 @@
-{{/* Sets `check`, which plugin/src/inject_check.sh reads: a temporary pod with the agent's image, user, settings and
+{{/* Sets `check`, which plugin/src/inject_check.sh reads: the parts of a helper pod with the agent's image, user, settings and
 credentials, and what `preflight` needs to take the part of each pod. The pod has none of the members' volumes or
 DNS names, and uses nothing that `inject` adds. */}}
 
 {{ define "inject.checkPod" }}
-  {{ $container := pick .sidecar "name" "image" "imagePullPolicy" "securityContext" "resources" }}
-  {{ $_ := set $container "command" (list "etcd-usher" "errand") }}
+  {{ $container := pick .sidecar "image" "imagePullPolicy" "securityContext" "resources" }}
   {{ $spec := pick .pod "serviceAccountName" "securityContext" "dnsPolicy" "dnsConfig" "hostAliases" "imagePullSecrets" "nodeSelector" "tolerations" }}
-  {{ $spec = merge (deepCopy $spec) (dict "restartPolicy" "Never" "activeDeadlineSeconds" 7200 "terminationGracePeriodSeconds" 1) }}
-  {{ $_ = set $spec "automountServiceAccountToken" false }}
-  {{ $_ = set $spec "enableServiceLinks" false }}
-  {{ $_ = set $spec "containers" (list $container) }}
-  {{/* The labels let it through the NetworkPolicies. It is never ready, so it gets no client traffic. */}}
-  {{ $_ = set $spec "readinessGates" (list (dict "conditionType" "etcd-usher.io/never")) }}
-  {{ $metadata := dict "name" (print .name "-errand") "labels" (.document.object.spec.template.metadata).labels }}
+  {{ $spec = merge $spec (pick (.document.object.spec.template.metadata | default dict) "labels" "annotations") }}
   {{ include "inject.checkVariables" (list . $container) }}
   {{ include "inject.checkVolumes" (list . $spec $container) }}
 
@@ -21,14 +14,24 @@ DNS names, and uses nothing that `inject` adds. */}}
     {{ with get $.settings (print "ETCD_" (upper $flag | replace "-" "_")) }}{{ $flags = append $flags (printf "--%s=%s" $flag .) }}{{ end }}
   {{ end }}
   {{ $statefulSet := .document.object.spec }}
-  {{ $_ = set . "check" (dict
+  {{ $_ := set . "check" (dict
       "name" .name "namespace" .document.namespace "container" .etcd.name "hasReplicas" (not (kindIs "invalid" $statefulSet.replicas))
       "replicas" (int $statefulSet.replicas) "start" (int ($statefulSet.ordinals).start)
       "member" .agent.name "peerUrl" .agent.peerUrl "clientUrl" .ownClientUrl "etcdFlags" (join " " $flags)
       "warnings" (.warnings | default list)
       "enablesAuth" (eq (toString .agentEnv.USHER_ENABLE_AUTH) "true")
-      "pod" (dict "apiVersion" "v1" "kind" "Pod" "metadata" $metadata "spec" $spec | toJson | b64enc)) }}
+      "parts" (include "inject.helperParts" (list $spec $container) | b64enc)) }}
 {{ end }}
+
+{{/* (list SPEC CONTAINER): prints the lines from which plugin/src/helper_pod.sh builds the pod. */}}
+{{- define "inject.helperParts" }}
+  {{- range $prefix, $fields := dict "" (omit (first .) "volumes") "usher." (last .) }}
+    {{- range $name, $value := $fields }}
+      {{- if $value }}{{ printf "%s%s %s\n" $prefix $name (ternary $value (toJson $value) (kindIs "string" $value)) }}{{ end }}
+    {{- end }}
+  {{- end }}
+  {{- range (first .).volumes }}{{ printf "volume %s %s\n" .name (toJson .) }}{{ end }}
+{{- end }}
 
 {{/* (list SET CONTAINER) */}}
 {{ define "inject.checkVariables" }}
