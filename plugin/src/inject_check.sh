@@ -38,6 +38,7 @@ check_set() {
     to_space=${live% *} replicas=${live#* }
     say "statefulset/$to_set in $(namespace_text):"
     report_manifest_warnings
+    [ "$(set_field losesData)" != true ] || report_check stop "the rollout replaces every member. To accept that, pass --checked=ephemeral-data"
     check_kubernetes_version
     check_running_hooks
     if [ "$(set_field hasReplicas)" = true ] && [ "$(set_field replicas)" != "$replicas" ]; then

@@ -107,3 +107,17 @@ def test_committed_patches_follow_the_policy_of_the_chart(tmp_path, kubectl):
 
     without_policy = charts.objects_in(kustomize(kubectl, tmp_path, admitting("shop"), Input()).stdout)
     assert charts.only(without_policy, "NetworkPolicy")["spec"]["policyTypes"] == ["Egress"]
+
+
+@pytest.mark.parametrize("volume", [{"emptyDir": {}}, {"ephemeral": {}}, {}], ids=str)
+def test_data_that_does_not_outlive_its_pod(tmp_path, volume):
+    source = Input().spec(volumes=[{"name": "disk", **volume}])
+    del source.objects[0]["spec"]["volumeClaimTemplates"]
+    assert "kubectl usher approve" in accepted(tmp_path, source)[2]
+    source.objects[0]["spec"]["replicas"] = 2
+    assert "--checked=ephemeral-data" in refusal(tmp_path, source)
+    assert "warning" not in accepted(tmp_path, source, "--checked=ephemeral-data")[2]
+
+
+def test_a_claim_template_overrides_an_empty_dir(tmp_path):
+    assert "warning" not in accepted(tmp_path, Input().spec(volumes=[{"name": "disk", "emptyDir": {}}]))[2]

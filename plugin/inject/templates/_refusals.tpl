@@ -38,6 +38,28 @@
   {{ end }}
 {{ end }}
 
+{{/* Sets `losesData` if the rollout discards each member's data, and the user has not confirmed that. The set record
+does not have those members yet, so the agent needs a permit to replace each one. */}}
+{{ define "inject.ephemeralData" }}
+  {{ $spec := .document.object.spec }}
+  {{ $names := list ((.mountOf).ETCD_DATA_DIR).name ((.mountOf).ETCD_WAL_DIR).name }}
+  {{ range $spec.volumeClaimTemplates }}{{ $names = without $names .metadata.name }}{{ end }}
+  {{ range .pod.volumes }}
+    {{/* A volume without a source is an emptyDir. */}}
+    {{ $isEphemeral := empty (omit . "name" "emptyDir" "ephemeral") }}
+    {{ if and $isEphemeral (has .name $names) (not (has "ephemeral-data" $.run.options.checked)) }}
+      {{ $_ := set $ "losesData" true }}
+      {{ $cause := printf "etcd's volume %q is an %s, so each pod loses its data in the rollout." .name (ternary "ephemeral volume" "emptyDir" (hasKey . "ephemeral")) }}
+      {{ if lt (int $spec.replicas) 3 }}
+        {{ include "inject.refuse" (list $ $cause "A cluster of fewer than three members does not survive that."
+            "For a new cluster, or to restore a snapshot afterwards, pass --checked=ephemeral-data") }}
+      {{ else }}
+        {{ include "inject.warn" (list $ $cause "If the cluster runs without the agent, each pod then waits for `kubectl usher approve`") }}
+      {{ end }}
+    {{ end }}
+  {{ end }}
+{{ end }}
+
 {{/* The launcher must start etcd itself. Sets `program` if the command line lacks it. */}}
 {{ define "inject.refuseOtherCommands" }}
   {{ $first := first .words | default "-" }}
