@@ -1,7 +1,7 @@
 # `kubectl usher inject`. The rules are Helm templates, in plugin/inject.
 released_image='' # packaging/pack-plugin sets it
 inject_image='' inject_words='' inject_user='' client_secret='' password_secret='' checked_items='' agent_variables=''
-inject_mode=print snapshot_file=''
+agent_mounts='' inject_mode=print snapshot_file=''
 max_input_bytes=67108864
 
 inject_help() {
@@ -32,6 +32,10 @@ flags for what the manifests do not say:
   --checked WHAT,...           what you have checked yourself, as a refusal names it
   --env NAME=VALUE             a variable for the agent, such as USHER_USER=admin; can be repeated
 
+flags for backups, which are enabled with --env (docs/drop-in.md):
+  --s3-secret SECRET           the Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+  --mount KIND/NAME:PATH       mount a secret, configmap or pvc in the agent; can be repeated
+
 $(target_help 'all that run etcd')
 TEXT
 }
@@ -47,6 +51,8 @@ inject_flag() {
         --run-as-user) require_pattern "$@" '0|[1-9][0-9]{0,9}|assigned' 'a number, or "assigned"'; inject_user=$2 ;;
         --checked) require_pattern "$@" '[a-z0-9./,-]+' 'names from a refusal, separated by commas'; checked_items="$checked_items ${2//,/ }" ;;
         --env) add_agent_variable "$2" ;;
+        --s3-secret) require_pattern "$@" '[a-z0-9.-]+' 'the name of a Secret'; use_s3_secret "$2" ;;
+        --mount) add_agent_mount "$2" ;;
         *) target_flag "$@" ;;
     esac
 }
@@ -68,6 +74,17 @@ add_agent_variable() { # NAME=VALUE
             ;;
     esac
     agent_variables="$agent_variables${agent_variables:+,}\"${1%%=*}\":$(text_as_json "${1#*=}")"
+}
+
+add_agent_mount() { # KIND/NAME:PATH
+    require_pattern --mount "$1" '(secret|configmap|pvc)/[a-z0-9.-]+:(/[A-Za-z0-9._-]+)+/?' 'secret/NAME:PATH, configmap/NAME:PATH or pvc/NAME:PATH, with an absolute PATH'
+    agent_mounts="$agent_mounts $1"
+}
+
+# The agent reads a mounted Secret for each upload, so a rotation needs no restart.
+use_s3_secret() { # SECRET
+    add_agent_mount "secret/$1:/etc/etcd-usher/s3-credentials"
+    add_agent_variable USHER_S3_CREDENTIALS=/etc/etcd-usher/s3-credentials
 }
 
 # As a post-renderer of Helm 4, the plugin gets the path of the helm that runs it.
@@ -97,7 +114,7 @@ inject_options() { # OUTPUT
     printf '{"output":"%s","image":"%s","set":%s,"command":%s' "$1" "$inject_image" "$(text_as_json "${target_named:+$to_set}")" "$(text_as_json "$inject_words")"
     printf ',"clientSecret":"%s","passwordSecret":"%s","runAsUser":"%s"' "$client_secret" "$password_secret" "$inject_user"
     # shellcheck disable=SC2086 # one word for each item
-    printf ',"checked":%s,"env":{%s}}\n' "$(json_strings $checked_items)" "$agent_variables"
+    printf ',"checked":%s,"mounts":%s,"env":{%s}}\n' "$(json_strings $checked_items)" "$(json_strings $agent_mounts)" "$agent_variables"
 }
 
 # Returns only if the manifests can be changed. `result_field` then reads the result.

@@ -3,7 +3,7 @@ import shutil
 
 import charts
 import pytest
-from inject_inputs import IMAGE, PLAIN, PLUGIN, Input, environment, inject, settings_of
+from inject_inputs import IMAGE, PLAIN, PLUGIN, Input, environment, inject, location_of, settings_of
 from test_inject import by_name, kustomize
 
 PASSWORD = {"secretKeyRef": {"name": "root", "key": "word"}}
@@ -121,3 +121,24 @@ def test_data_that_does_not_outlive_its_pod(tmp_path, volume):
 
 def test_a_claim_template_overrides_an_empty_dir(tmp_path):
     assert "warning" not in accepted(tmp_path, Input().spec(volumes=[{"name": "disk", "emptyDir": {}}]))[2]
+
+
+def test_backups_get_their_files(tmp_path):
+    flags = ["--s3-secret=bucket", "--mount=configmap/ca:/ca", "--mount=pvc/backups:/backups", "--env=AWS_CA_BUNDLE=/ca/ca.crt",
+             "--env=USHER_SNAPSHOT_TO=file:/backups/kv", "--env=USHER_DECRYPTION_KEY=/keys/key", "--env=USHER_SNAPSHOT_RECIPIENTS=age1a,age1b"]
+    found, objects, summary = accepted(tmp_path, Input().secret("keys", "/keys"), *flags)
+    settings = settings_of(found["usher"], objects)
+    volumes = {volume.pop("name"): volume for volume in charts.pod_of(objects)["volumes"]}
+    expected = {"USHER_S3_CREDENTIALS": {"secret": {"secretName": "bucket"}}, "AWS_CA_BUNDLE": {"configMap": {"name": "ca"}},
+                "USHER_SNAPSHOT_TO": {"persistentVolumeClaim": {"claimName": "backups"}}, "USHER_DECRYPTION_KEY": {"secret": {"secretName": "keys"}}}
+    assert {name: volumes[location_of(found["usher"], settings[name].removeprefix("file:"))[0]] for name in expected} == expected
+    assert "usher-mount" not in str(found["store"]) and "warning" not in summary
+    assert "--snapshot-recipients=age1a,age1b" in [charts.expand(word, settings) for word in found["usher"]["args"]]
+
+
+def test_a_backup_directory_without_a_volume(tmp_path):
+    assert "warning: USHER_SNAPSHOT_TO" in accepted(tmp_path, Input(), "--env=USHER_SNAPSHOT_TO=file:/backups")[2]
+
+
+def test_a_mount_must_not_hide_the_data(tmp_path):
+    assert "overlaps /data" in refusal(tmp_path, Input(), "--mount=pvc/backups:/data/etcd")

@@ -104,7 +104,7 @@ def test_every_command_has_help_completion_and_a_man_page(user):
     page = subprocess.run([ROOT / "packaging/help/page", user.plugin], capture_output=True, text=True, check=True).stdout
     for command in commands:
         code, text, _ = user.run(f"{command} --help")
-        flags = set(re.findall(r"^  (?:-[a-z], )?(--[a-z-]+)", text, re.M))
+        flags = set(re.findall(r"^  (?:-[a-z], )?(--[a-z0-9-]+)", text, re.M))
         assert code == 0 and text.startswith(f"usage: kubectl usher {command} ") and f".SH {command.upper()}\n" in page
         assert flags and flags | {"--kubeconfig", "--help"} <= set(user.completes(f"{command} --"))
         examples = text.split("examples:\n")[1].split("\n\n")[0]

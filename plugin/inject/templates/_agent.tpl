@@ -30,12 +30,7 @@
 {{/* (list SET NAME PATH): gives the agent the mount of etcd's container that contains PATH, and records it in `mountOf`. */}}
 {{ define "inject.mountFor" }}
   {{ $set := first . }}
-  {{ $path := clean (last .) }}
-  {{ $found := dict "mountPath" "" }}
-  {{ range $set.etcd.volumeMounts }}
-    {{ $isInside := hasPrefix (print (trimSuffix "/" (clean .mountPath)) "/") (print $path "/") }}
-    {{ if and $isInside (gt (len .mountPath) (len $found.mountPath)) }}{{ $found = deepCopy . }}{{ end }}
-  {{ end }}
+  {{ $found := include "inject.mountWith" (list $set.etcd.volumeMounts (last .)) | fromJson }}
   {{ with $found.subPathExpr }}
     {{ $_ := set $found "subPathExpr" (include "inject.expand" (list $set.settings .)) }}
   {{ end }}
@@ -49,6 +44,17 @@
     {{ $_ = set $set "mountOf" (set ($set.mountOf | default dict) (index . 1) $found) }}
   {{ end }}
 {{ end }}
+
+{{/* (list MOUNTS PATH): prints the innermost mount that contains PATH, as JSON. It has no name if there is none. */}}
+{{- define "inject.mountWith" }}
+  {{- $path := clean (last .) }}
+  {{- $found := dict "mountPath" "" }}
+  {{- range first . }}
+    {{- $isInside := hasPrefix (print (trimSuffix "/" (clean .mountPath)) "/") (print $path "/") }}
+    {{- if and $isInside (gt (len .mountPath) (len $found.mountPath)) }}{{ $found = . }}{{ end }}
+  {{- end }}
+  {{- toJson $found }}
+{{- end }}
 
 {{ define "inject.clientAccess" }}
   {{ $set := . }}
@@ -162,11 +168,6 @@
   {{ if and .enablesAuth .agent.user (not (hasKey $options.env "USHER_ENABLE_AUTH")) }}
     {{ $_ := set .agent "enableAuth" true }}
     {{ include "inject.note" (list . "the agent enables authentication if it is disabled, because the image's scripts no longer run") }}
-  {{ end }}
-  {{ range $name := list "USHER_CACERT" "USHER_CERT" "USHER_KEY" "USHER_PASSWORD_FILE" }}
-    {{ with get $options.env $name }}
-      {{ if not (hasPrefix "/etc/etcd-usher/client/" .) }}{{ include "inject.mountFor" (list $set $name .) }}{{ end }}
-    {{ end }}
   {{ end }}
 {{ end }}
 

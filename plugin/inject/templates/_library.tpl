@@ -13,6 +13,9 @@ The library evaluates its settings as templates. It therefore gets only referenc
     {{ $_ := set $usher.tls $key (printf "{{ .Agent.tls.%s }}" $key) }}
   {{ end }}
   {{ $_ := set $usher "enableAuth" (.agent.enableAuth | default false) }}
+  {{/* With these, the library adds flags that an older agent refuses. inject.sidecarEnv supplies the real values. */}}
+  {{ if .run.options.env.USHER_SNAPSHOT_RECIPIENTS }}{{ $_ := set $usher "snapshotRecipients" (list "unset") }}{{ end }}
+  {{ if ne (.run.options.env.USHER_SNAPSHOT_CHANGES | default "off") "off" }}{{ $_ := set $usher "snapshotChanges" "1s" }}{{ end }}
   {{ $_ = set $usher "dataMountPath" "/unset" }}
   {{ $root := .run.root }}
   {{ $release := dict "Name" "unset" "Namespace" "unset" "Service" "unset" }}

@@ -9,7 +9,7 @@
     {{ range $step := list "readSettings" "refuseConflicts" "chartRules" "refuseOtherCommands" "refuseOtherManagers" }}
       {{ include (print "inject." $step) $set }}
     {{ end }}
-    {{ range $step := list "peerUrl" "member" "ephemeralData" "clientUrl" "clientAccess" "credentials" "user" "change" "summary" }}
+    {{ range $step := list "peerUrl" "member" "ephemeralData" "clientUrl" "clientAccess" "credentials" "mounts" "namedFiles" "user" "change" "summary" }}
       {{ if not $set.isUnreadable }}
         {{ include (print "inject." $step) $set }}
       {{ end }}

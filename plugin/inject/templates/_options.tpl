@@ -1,0 +1,44 @@
+{{/* --mount and --env: gives the agent the files that its variables name. */}}
+
+{{ define "inject.mounts" }}
+  {{ range $index, $option := uniq .run.options.mounts }}
+    {{ $parts := regexSplit "[/:]" $option 3 }}
+    {{ $kind := first $parts }}
+    {{ $object := index $parts 1 }}
+    {{ $path := clean (last $parts) }}
+    {{ $name := printf "usher-mount-%d" $index }}
+    {{ $sources := dict
+        "secret" (dict "secret" (dict "secretName" $object))
+        "configmap" (dict "configMap" (dict "name" $object))
+        "pvc" (dict "persistentVolumeClaim" (dict "claimName" $object)) }}
+    {{/* The check's pod has etcd's mounts too. */}}
+    {{ $taken := list "/run/etcd-usher" "/run/etcd-data" "/var/run/secrets" "/usr" }}
+    {{ range concat ($.etcd.volumeMounts | default list) ($.agentMounts | default list) }}{{ $taken = append $taken (clean .mountPath) }}{{ end }}
+    {{ range $taken }}
+      {{ if or (hasPrefix (print . "/") (print $path "/")) (hasPrefix (print $path "/") .) }}
+        {{ include "inject.refuse" (list $ (print "--mount=" $option) "overlaps" (print . ",") "which the pod already uses. Choose another path") }}
+      {{ end }}
+    {{ end }}
+    {{ include "inject.push" (list $ "agentVolumes" (set (get $sources $kind) "name" $name)) }}
+    {{ include "inject.push" (list $ "agentMounts" (dict "name" $name "mountPath" $path "readOnly" (ne $kind "pvc"))) }}
+  {{ end }}
+{{ end }}
+
+{{/* Without a file for etcd, the agent cannot work. Any other file may be in the image, or come from a later patch. */}}
+{{ define "inject.namedFiles" }}
+  {{ range $name, $value := .run.options.env }}
+    {{ $path := trimPrefix "file:" $value }}
+    {{ $isForEtcd := has $name (list "USHER_CACERT" "USHER_CERT" "USHER_KEY" "USHER_PASSWORD_FILE") }}
+    {{ $namesFile := regexMatch "_(CACERT|CERT|FILE|CREDENTIALS|CA_BUNDLE|SNAPSHOT_TO|RESTORE_FROM)$|^USHER_.*KEY$" $name }}
+    {{ if and $path $namesFile (or $isForEtcd (isAbs $path)) }}
+      {{ $mounts := concat ($.agentMounts | default list) ($.etcd.volumeMounts | default list) }}
+      {{ $mount := include "inject.mountWith" (list $mounts $path) | fromJson }}
+      {{ if has $mount ($.agentMounts | default list) }}
+      {{ else if or $mount.name $isForEtcd }}
+        {{ include "inject.mountFor" (list $ $name $path) }}
+      {{ else }}
+        {{ include "inject.warn" (list $ $name "names" (print $path ",") "which is not on a volume, so the agent may not find it. Add one with --mount=KIND/NAME:PATH") }}
+      {{ end }}
+    {{ end }}
+  {{ end }}
+{{ end }}
