@@ -142,3 +142,11 @@ def test_a_backup_directory_without_a_volume(tmp_path):
 
 def test_a_mount_must_not_hide_the_data(tmp_path):
     assert "overlaps /data" in refusal(tmp_path, Input(), "--mount=pvc/backups:/data/etcd")
+
+
+def test_secrets_in_clear_text_are_named_but_not_printed(tmp_path):
+    secrets = {"AWS_SECRET_ACCESS_KEY": "/hunter2", "USHER_DECRYPTION_KEY": "AGE-SECRET-KEY-hunter2", "HTTPS_PROXY": "http://me:hunter2@proxy",
+               "USHER_USER": "root:hunter2"}
+    flags = [f"--env={name}={value}" for name, value in secrets.items()]
+    summary = accepted(tmp_path, Input().env(ETCD_ROOT_PASSWORD="hunter2"), *flags)[2]
+    assert all(f"{name} is in clear text" in summary for name in [*secrets, "ETCD_ROOT_PASSWORD"]) and "hunter2" not in summary, summary

@@ -42,3 +42,19 @@
     {{ end }}
   {{ end }}
 {{ end }}
+
+{{ define "inject.clearText" }}
+  {{ $risk := "is in clear text, so everyone who can read the pods or the manifests gets it." }}
+  {{ range $name, $value := .run.options.env }}
+    {{ $hasPassword := and (hasSuffix "_USER" $name) (contains ":" $value) }}
+    {{ if not $value }}
+    {{ else if has $name (list "AWS_SECRET_ACCESS_KEY" "AWS_SESSION_TOKEN") }}
+      {{ include "inject.warn" (list $ $name $risk "Use --s3-secret=SECRET") }}
+    {{ else if or $hasPassword (regexMatch "^(USHER_(REMOTE_)?PASSWORD|AWS_.*_TOKEN)$" $name) (regexMatch "AGE-SECRET-KEY-|PRIVATE KEY-|://[^/@]*:[^/@]*@" $value) }}
+      {{ include "inject.warn" (list $ "the secret in" $name $risk "If the setting takes a file, use --mount=secret/NAME:PATH") }}
+    {{ end }}
+  {{ end }}
+  {{ range .secretEnv }}
+    {{ if .value }}{{ include "inject.warn" (list $ "ETCD_ROOT_PASSWORD" $risk "Use --password-secret=SECRET:KEY") }}{{ end }}
+  {{ end }}
+{{ end }}

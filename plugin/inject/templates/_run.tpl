@@ -9,7 +9,7 @@
     {{ range $step := list "readSettings" "refuseConflicts" "chartRules" "refuseOtherCommands" "refuseOtherManagers" }}
       {{ include (print "inject." $step) $set }}
     {{ end }}
-    {{ range $step := list "peerUrl" "member" "ephemeralData" "clientUrl" "clientAccess" "credentials" "mounts" "namedFiles" "user" "change" "summary" }}
+    {{ range $step := list "peerUrl" "member" "ephemeralData" "clientUrl" "clientAccess" "credentials" "mounts" "namedFiles" "clearText" "user" "change" "summary" }}
       {{ if not $set.isUnreadable }}
         {{ include (print "inject." $step) $set }}
       {{ end }}
@@ -60,7 +60,7 @@
   {{ if $env.USHER_CACERT }}
     {{ $lines = append $lines (printf "  TLS             CA %s, certificate %s" $env.USHER_CACERT ($env.USHER_CERT | default "none")) }}
   {{ end }}
-  {{ $lines = append $lines (print "  etcd user       " ($env.USHER_USER | default (ternary "the certificate's common name" "none" (hasKey $env "USHER_CERT")))) }}
+  {{ $lines = append $lines (print "  etcd user       " (regexFind "^[^:]*" (get $env "USHER_USER") | default (ternary "the certificate's common name" "none" (hasKey $env "USHER_CERT")))) }}
   {{ range .notes }}
     {{ $lines = append $lines (print "  - " .) }}
   {{ end }}
