@@ -141,6 +141,7 @@ check_members() { # FIRST-ORDINAL REPLICAS
     local next=$(($1 + $2)) ordinal name severity text unmatched id
     preflight_as "$next"
     while read -r name severity _ text; do
+        [ "$name" != version-lacks-learners ] || severity=stop # only a migration supports such members
         [ "$severity" = note ] || [ -z "$name" ] || is_about_migration "$name" || report_check "$severity" "$text ($name)"
     done <<<"$findings"
     unmatched=$(members_in '')

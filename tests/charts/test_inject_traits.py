@@ -150,3 +150,8 @@ def test_secrets_in_clear_text_are_named_but_not_printed(tmp_path):
     flags = [f"--env={name}={value}" for name, value in secrets.items()]
     summary = accepted(tmp_path, Input().env(ETCD_ROOT_PASSWORD="hunter2"), *flags)[2]
     assert all(f"{name} is in clear text" in summary for name in [*secrets, "ETCD_ROOT_PASSWORD"]) and "hunter2" not in summary, summary
+
+
+def test_an_image_that_hides_its_version(tmp_path):
+    assert "needs etcd 3.4" in accepted(tmp_path, Input().container(image="quay.io/coreos/etcd@sha256:30ab"))[2]
+    assert "older than etcd 3.4" in refusal(tmp_path, Input().container(image="quay.io/coreos/etcd:v3.3@sha256:30ab"))

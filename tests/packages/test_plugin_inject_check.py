@@ -49,3 +49,8 @@ def test_authentication_that_the_agent_would_enable(check_auth, code, verdict):
 def test_the_removal_of_a_responding_member_is_not_advised():
     code, said = check("other-changers note -,a1,b2 no agent")
     assert code == 3 and "belong to no pod: b2" in said["stop"] and "remove" not in said["stop"].lower(), said
+
+
+def test_members_without_learners_stop_the_check():
+    code, said = check("version-lacks-learners note - too old")
+    assert code == 3 and "version-lacks-learners" in said["stop"], said

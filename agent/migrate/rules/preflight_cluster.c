@@ -215,6 +215,16 @@ static bool version_is_not_given(const struct preflight_facts *facts)
     return preflight_list(facts) != NULL && !version_is_known(version_parse(facts->join->etcd_version));
 }
 
+/* With a known version, the rows on version conflicts apply instead. */
+static bool may_lack_learners(const struct preflight_facts *facts)
+{
+    struct version_range members;
+
+    member_versions(facts->join->view, &members);
+    return version_is_not_given(facts) && version_is_known(members.lowest) &&
+           !etcd_has(members.lowest, ETCD_HAS_LEARNERS);
+}
+
 /* --- members ------------------------------------------------------------------------------------------------------ */
 static bool is_full(const struct preflight_facts *facts)
 {
@@ -389,6 +399,9 @@ static const struct preflight_row rows[] = {
     {SEVERITY_NOTE, "version-not-told", WHEN(.holds = version_is_not_given), SEEN_VERSIONS,
      .sentence = "not checked: whether this pod's etcd version is compatible with the cluster",
      .fix = "specify the etcd version that will run here:", .command = COMMAND_ETCD_VERSION},
+    {SEVERITY_NOTE, "version-lacks-learners", WHEN(.holds = may_lack_learners), SEEN_VERSIONS,
+     .sentence = "a member is older than etcd 3.4, which introduced learners",
+     .fix = "upgrade or migrate to etcd 3.4 (docs/from-old-etcd.md)"},
     {SEVERITY_NOTE, "name-shared", WHEN(.any_member = has_our_name), SEEN_MEMBERS,
      .sentence = "two members will have the same name", .fix = "in commands, identify them by member ID or host"},
     {SEVERITY_NOTE, "already-member", WHEN(.holds = we_are_a_member), SEEN_OUR_MEMBER,

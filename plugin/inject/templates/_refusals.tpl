@@ -33,8 +33,11 @@
       {{ include "inject.refuse" (list $set $name "is set, but the agent must decide how a member starts. Remove that setting") }}
     {{ end }}
   {{ end }}
-  {{ if regexMatch ":v?(2|3\\.[0-3])\\.[0-9]+[^/]*$" (toString .etcd.image) }}
+  {{ if regexMatch ":v?(2\\.[0-9]+|3\\.[0-3]\\b)[^/]*$" (toString .etcd.image) }}
     {{ include "inject.refuse" (list . "the image" .etcd.image "is older than etcd 3.4, which introduced learners. See docs/from-old-etcd.md") }}
+  {{ else if not (or (regexMatch ":v?3\\.[0-9]+[^/]*$" (toString .etcd.image)) (eq .run.options.output "check")) }}
+    {{ include "inject.warn" (list . "the name of the image" .etcd.image "has no version, and the agent needs etcd 3.4 or later."
+        "--check reads the version of a running cluster") }}
   {{ end }}
 {{ end }}
 

@@ -105,6 +105,12 @@ static void known_bad_36(void)
 }
 static void defrag_bug(void) { bench_set(second->version, VERSION_BYTES, "3.7.4"); }
 static void version_not_given(void) { we_run(""); }
+static void old_members_and_no_version(void)
+{
+    members_run("3.3.27");
+    version_not_given();
+}
+
 static void no_space_alarm(void) { view->endpoints[0].no_space = (struct alarm_members){1, {{BENCH_OURS + 1}}}; }
 static void corrupt(void) { view->endpoints[0].is_corrupt = true; }
 static void voter_stalled(void) { facts.health.is_healthy[SECOND] = false; }
@@ -211,6 +217,8 @@ static const struct check_case cases[] = {
     {"a version with a known bug", known_bad_36, {"version-known-bad"}, SEVERITY_WARN},
     {"a version with a defragmentation bug", defrag_bug, {"version-known-bad"}, SEVERITY_WARN},
     {"our version is not given", version_not_given, {"version-not-told"}, SEVERITY_NOTE},
+    {"our version is not given, and the members run 3.3", old_members_and_no_version,
+     {"version-known-bad", "version-not-told", "version-lacks-learners"}, SEVERITY_WARN},
     {"alarm NOSPACE", no_space_alarm, {"alarm-no-space"}, SEVERITY_STOP},
     {"alarm CORRUPT", corrupt, {"alarm-corrupt"}, SEVERITY_STOP},
     {"a voter is down", voter_down, {"voter-away"}, SEVERITY_STOP},
