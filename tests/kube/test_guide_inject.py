@@ -1,5 +1,6 @@
 """docs/drop-in.md on pods, while a client writes. With USHER_DROPIN_CHARTS, the real charts run too."""
 import json
+import re
 import shutil
 
 import foreign_charts
@@ -7,7 +8,10 @@ import guides
 import pytest
 import yaml
 from production import enable_auth
-from release import ROOT, Release, assert_eventually, assert_writes_continue, call, claims, encode, read_keys
+from release import ROOT, Release, assert_eventually, assert_writes_continue, call, claims, encode, probe, read_keys
+from s3_server import KEY
+from test_disaster import s3_url  # noqa: F401 (a fixture)
+from test_guides import prometheus_kind
 
 GUIDE = "docs/drop-in.md"
 REAL = foreign_charts.real_charts()
@@ -182,16 +186,64 @@ def test_the_check_works_after_the_agent_is_added(user_of):
 def test_a_new_cluster_from_a_plain_file(user_of):
     walk, release = user_of(foreign_charts.OWN)
     (walk.folder / "etcd.yaml").write_text(release.lab.helm("template", "db", foreign_charts.OWN.path, "-n", release.namespace))
-    walk.run("Without Helm")
+    walk.run("Without Helm / Apply")
     release.check(3)
+    walk.run("Without Helm / Check")
 
 
 @pytest.mark.slow
 @pytest.mark.extended
 def test_the_patches_for_gitops(user_of):
     walk, release = user_of(foreign_charts.OWN)
-    walk.run("Argo CD and Flux")
+    walk.run("Argo CD and Flux / Generate")
     kustomization = {"resources": ["rendered.yaml", "usher.yaml"], **yaml.safe_load((walk.folder / "patches.yaml").read_text())}
     (walk.folder / "kustomization.yaml").write_text(json.dumps(kustomization))
     release.kubectl("apply", "-k", walk.folder)
     release.check(3)
+    walk.run("Argo CD and Flux / Check")
+
+
+def is_firing(walk, release, alert):
+    """Evaluates the applied rules with promtool, as if the agents' present metrics had lasted for 20 minutes."""
+    rules = release.lab.get("prometheusrule", f"{release.name}-usher", "-n", release.namespace)["spec"]
+    assert alert in [rule["alert"] for rule in rules["groups"][0]["rules"]]
+    series = [{"series": f'{metric}{{namespace="{release.namespace}",pod="{name}",{labels}}}', "values": f"{value}+0x20"}
+              for name, pod in release.pods().items()
+              for metric, labels, value in re.findall(r"(?m)^(\w+)(?:\{(.*)\})? ([\d.]+)$", probe(pod["status"]["podIP"], "/metrics")[1])]
+    expectation = {"interval": "1m", "input_series": series, "alert_rule_test": [{"eval_time": "20m", "alertname": alert, "exp_alerts": []}]}
+    (walk.folder / "rules.json").write_text(json.dumps(rules))
+    (walk.folder / "silence.json").write_text(json.dumps({"rule_files": ["rules.json"], "tests": [expectation]}))
+    done = walk.shell("promtool test rules silence.json 2>&1")
+    assert done.returncode == 0 or "got:" in done.stdout, done.stdout
+    return done.returncode != 0
+
+
+@pytest.mark.slow
+@pytest.mark.extended
+def test_encrypted_continuous_backups_a_restore_and_alerts(user_of, s3_url):  # noqa: F811
+    walk, release = user_of(foreign_charts.OWN)
+    members = install(walk, release, foreign_charts.OWN)
+    for kind in ("PodMonitor", "PrometheusRule"):
+        release.lab.kubectl("apply", "-f", "-", input=json.dumps(prometheus_kind(kind)))
+    (walk.folder / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
+    public_key = walk.shell("age-keygen -o backup.key && age-keygen -y backup.key").stdout.strip()
+    walk.run("Back up and restore / Create the Secret")
+    walk.run("Back up and restore / Enable backups", LOCATION="s3://backups/db", ENDPOINT=s3_url, PUBLIC_KEY=public_key)
+    release.check(3)
+    assert KEY[1] not in json.dumps(release.pods())
+    walk.run("Back up and restore / Verify")
+    assert ".db.gz.age" in walk.said
+
+    revision = call(release.addresses()[0], "/v3/kv/put", {"key": encode("after the snapshot"), "value": encode("x")})["header"]["revision"]
+    status = walk.filled("kubectl usher status -n NAMESPACE --set STATEFULSET")
+    release.lab.wait(lambda: f"up to revision {revision}" in walk.shell(status).stdout, lambda: walk.shell(status).stdout, every=3)
+    walk.run("Back up and restore / Restore", answer="y")
+    release.check(3)
+    assert not members.items() & members_of(release).items()
+    assert call(release.addresses()[0], "/v3/kv/range", {"key": encode("after the snapshot")})["count"] == "1"
+
+    walk.run("Alerts")
+    for alert in ("EtcdUsherMetricsAbsent", "EtcdContinuousBackupBehind", "EtcdAlarmActive"):
+        assert not is_firing(walk, release, alert), alert
+    call(release.addresses()[0], "/v3/maintenance/alarm", {"action": "ACTIVATE", "memberID": members_of(release)[f"{release.name}-0"], "alarm": "NOSPACE"})
+    release.lab.wait(lambda: is_firing(walk, release, "EtcdAlarmActive"), "the alert fires", every=3)

@@ -72,7 +72,7 @@ def test_each_word_to_fill_in_is_explained(name):
     capitals = {word for block in guide.blocks for line in block.lines for word in re.findall(r"(?<![\w$(.-])[A-Z][A-Z_-]{2,}(?![\w-])", line)}
     capitals -= {"SET_NAME", "SET_NAMESPACE"}  # words of the drop-ins' own files, which the commands replace
     capitals -= {"ETCDCTL_PASSWORD"}  # a key of an application's Secret
-    capitals -= {"USHER_ENDPOINTS", "PATH"}  # variables that a command sets
+    capitals -= {"PATH", *(word for word in capitals if word.startswith("USHER_"))}  # variables that a command sets
     capitals -= {"TRUE"}  # OpenSSL's CA:TRUE
     assert capitals <= set(guide.words), f"not in the table of {name}: {capitals - set(guide.words)}"
     text = "\n".join(line for block in guide.blocks for line in block.lines) + "".join(guide.files.values())
