@@ -1,0 +1,108 @@
+"""Judges `kubectl usher inject` by running its output, for any rendered manifest with three replicas and the client port 2379.
+
+USHER_MANIFESTS names a directory with more manifests: NAME.yaml, rendered for the namespace `inject-namespace`. NAME.flags may have flags
+for `inject`, one on each line."""
+import os
+import subprocess
+from pathlib import Path
+
+import guides
+import pytest
+from release import ROOT, Release, assert_no_outage, assert_writes_continue, probe
+from rendered_manifest import NAMESPACE, Manifest
+from test_guide_inject import assert_agent_is_gone, members_of, pods_with_agent
+
+pytestmark = pytest.mark.slow
+FOLDERS = [Path(__file__).with_name("manifests"), *filter(None, [os.environ.get("USHER_MANIFESTS")])]
+MANIFESTS = {path.stem: path for folder in FOLDERS for path in sorted(Path(folder).glob("*.yaml"))}
+
+
+class Installation:
+    def __init__(self, lab, namespace, folder, path):
+        self.manifest = Manifest(path.read_text(), namespace)
+        flags = path.with_suffix(".flags")
+        self.flags = flags.read_text().replace(NAMESPACE, namespace).splitlines() if flags.exists() else []
+        self.env = {**os.environ, **guides.kubeconfig(folder / "kubeconfig", namespace, lab=lab)}
+        self.release = Release(lab, namespace, self.manifest.name)
+        self.release.selector = self.manifest.selector
+        self.manifest.create_certificates(self.release, folder)
+
+    def usher(self, *words, text="", code=0):
+        done = subprocess.run([ROOT / "plugin/kubectl-usher", *words], input=text, env=self.env, capture_output=True, text=True, timeout=400)
+        print(done.stderr)
+        assert done.returncode == code, done.stdout + done.stderr
+        return done.stdout
+
+    def inject(self, *flags, code=0):
+        return self.usher("inject", "--image=etcd-usher:test", *self.flags, *flags, text=self.manifest.text(), code=code)
+
+    def apply(self, text):
+        self.release.kubectl("apply", "-f", "-", input=text)
+
+    def install(self):
+        """Returns the members."""
+        self.apply(self.manifest.text())
+        self.release.wait_ready(self.manifest.spec["replicas"])
+        self.release.lab.wait(lambda: members_of(self.release).keys() == self.release.pods().keys(), "a cluster without an agent")
+        return members_of(self.release)
+
+    def approve_replacement(self, pod):
+        def is_waiting():
+            address = self.release.pods().get(pod, {}).get("status", {}).get("podIP")
+            return address and '"lost-unproven"' in probe(address, "/status")[1]
+        self.release.lab.wait(is_waiting, f"{pod} asks for a permit", every=1)
+        self.usher("approve", pod, "--yes")
+
+    def remove_agent(self):
+        """As in docs/drop-in.md."""
+        self.apply(self.manifest.text())
+        self.release.kubectl("patch", "service", self.manifest.spec["serviceName"], "--patch", '{"spec": {"publishNotReadyAddresses": true}}')
+        self.release.wait_rolled()
+        self.release.kubectl("delete", "serviceaccount,role,rolebinding,configmap,networkpolicy", "-l", f"etcd-usher.io/set={self.manifest.name}")
+
+
+def peer_urls(release):
+    return sorted(member["peerURLs"] for member in release.members())
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=() if name == "bare-names" else pytest.mark.extended) for name in MANIFESTS])
+def test_add_restart_scale_and_remove(town, namespace, tmp_path, name):
+    installation = Installation(town, namespace, tmp_path, MANIFESTS[name])
+    release, is_persistent = installation.release, installation.manifest.is_persistent
+    members = installation.install()
+    urls = peer_urls(release)
+    writer = release.write(pause=0.1)
+    if not is_persistent:
+        assert "--checked=ephemeral-data" in installation.inject("--check", code=3)
+        installation.flags.append("--checked=ephemeral-data")
+    print(installation.inject("--check"))
+
+    installation.apply(installation.inject())
+    if not is_persistent:
+        for pod in sorted(members, reverse=True):
+            installation.approve_replacement(pod)
+    release.wait_rolled().check(3)
+    assert len(pods_with_agent(release)) == 3
+    release.roll().check(3)
+    release.scale(5).check(5)
+    release.scale(3).check(3)
+    assert peer_urls(release) == urls
+    assert_writes_continue(writer, 10)
+    assert_no_outage(writer)
+
+    if is_persistent:
+        installation.remove_agent()
+        assert_agent_is_gone(release, members, writer)
+    else:  # such a chart does not survive a rollout without the agent
+        release.check(3, writer)
+
+
+def test_the_check_runs_with_a_member_on_every_node(town, namespace, tmp_path):
+    installation = Installation(town, namespace, tmp_path, MANIFESTS["bare-names"])
+    manifest = installation.manifest
+    manifest.spec["replicas"] = 1
+    manifest.etcd["command"] = [word.split(",")[0] for word in manifest.etcd["command"]]
+    term = {"labelSelector": manifest.spec["selector"], "topologyKey": "kubernetes.io/hostname"}
+    manifest.pod["affinity"] = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    installation.install()
+    assert "The agent can be added" in installation.inject("--check")
