@@ -13,8 +13,10 @@ from mkdocs.structure.files import File, Files
 
 ROOT = Path(__file__).resolve().parents[2]
 HOME, INDEX = "README.md", "docs/README.md"
-# This page only redirects the readers of older messages.
-UNLISTED = {"docs/operations.md"}
+UNLISTED = {
+    "docs/operations.md",  # only redirects the readers of older messages
+    "docs/drop-in-files.md",  # deprecated
+}
 
 log = logging.getLogger("mkdocs.navigation")
 

@@ -125,7 +125,8 @@ def test_from_a_set_of_ones_own(sides, tmp_path):
     guides.with_shell(sides[0])
     shutil.copy(HERE / "own-set.yaml", tmp_path / "etcd.yaml")
     walk, west, east, link = start(sides, tmp_path, "etcd", plain=True)
-    west.selector = "app=etcd"
+    walk.env["PATH"] = f"{guides.ROOT / 'plugin'}:{walk.env['PATH']}"
+    west.selector = "app=etcd,statefulset.kubernetes.io/pod-name"
     west.kubectl("apply", "-f", tmp_path / "etcd.yaml")
     west.wait_ready(3)
     before = west.ids()
@@ -134,12 +135,12 @@ def test_from_a_set_of_ones_own(sides, tmp_path):
     look(walk, west)
 
     domain = walk.words["WEST-DOMAIN"]
-    walk.run("2. Add the agent to the source / Your own StatefulSet")
+    walk.run("2. Add the agent to the source / Your own StatefulSet", **{"PRESENT-DOMAIN": "etcd"})
     under_usher(walk, west, before, domain)
     walk.run("2. Add the agent to the source / Roll back a StatefulSet")
     west.wait_ready(3)
     assert west.ids() == before and "initContainers" not in west.pods()["etcd-0"]["spec"]
-    walk.run("2. Add the agent to the source / Your own StatefulSet")
+    walk.run("2. Add the agent to the source / Your own StatefulSet", **{"PRESENT-DOMAIN": domain})
     under_usher(walk, west, before, domain)
 
     stretch(walk, west, east)
