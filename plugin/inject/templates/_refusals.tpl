@@ -57,7 +57,7 @@ does not have those members yet, so the agent needs a permit to replace each one
         {{ include "inject.refuse" (list $ $cause "A cluster of fewer than three members does not survive that."
             "For a new cluster, or to restore a snapshot afterwards, pass --checked=ephemeral-data") }}
       {{ else }}
-        {{ include "inject.warn" (list $ $cause "If the cluster runs without the agent, each pod then waits for `kubectl usher approve`") }}
+        {{ include "inject.warn" (list $ $cause "If the cluster runs without the agent, each pod then waits for `kubectl usher approve POD`") }}
       {{ end }}
     {{ end }}
   {{ end }}
