@@ -59,6 +59,7 @@ OTHER_SPELLINGS = {
     "shorter name": in_the_command(advertising("$(ME).kv-peers")),
     "longer name": advertising("$(ME).kv-peers.team.svc.corp.example."),
     "address": advertising("$(IP)").env(IP={"fieldRef": {"fieldPath": "status.podIP"}}),
+    "default": advertising("").flags(initial_advertise_peer_urls=None),
     "variables": advertising("$(ME)").bitnami("8.12.0").env(ETCD_ROOT_PASSWORD=PASSWORD),
 }
 

@@ -10,8 +10,10 @@ same address within the pod, such as the pod's bare name. The agent registers th
   {{ $advertised := include "inject.forFirstPod" (list . (get .settings $name)) }}
   {{ $registered := include "inject.registeredUrl" . }}
   {{ $firstPod := include "inject.forFirstPod" (list . "$(POD_NAME)") }}
+  {{/* By default, etcd advertises the pod's address. */}}
+  {{ $isSamePod := or (not $advertised) (include "inject.isOtherSpelling" (list $advertised $registered)) }}
   {{ if or (not $registered) (has $registered (splitList "," $advertised)) }}
-  {{ else if and (contains (printf "//%s." $firstPod) $registered) (include "inject.isOtherSpelling" (list $advertised $registered)) }}
+  {{ else if and (contains (printf "//%s." $firstPod) $registered) $isSamePod }}
     {{ $url := replace (printf "//%s." $firstPod) "//$(POD_NAME)." $registered }}
     {{ include "inject.correct" (list . $name $url "because --initial-cluster registers the members under that name") }}
   {{ else if not (contains "$(" (print $advertised $registered)) }}
