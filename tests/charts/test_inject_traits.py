@@ -156,3 +156,9 @@ def test_secrets_in_clear_text_are_named_but_not_printed(tmp_path):
 def test_an_image_that_hides_its_version(tmp_path):
     assert "needs etcd 3.4" in accepted(tmp_path, Input().container(image="quay.io/coreos/etcd@sha256:30ab"))[2]
     assert "older than etcd 3.4" in refusal(tmp_path, Input().container(image="quay.io/coreos/etcd:v3.3@sha256:30ab"))
+
+
+def test_a_data_directory_that_only_the_image_sets(tmp_path):
+    source = Input().flags(data_dir=None).bitnami("8.12.0")
+    assert "the path that it uses now" in refusal(tmp_path, source)
+    assert "data directory  /data\n" in accepted(tmp_path, source, "--command=etcd --data-dir=/data")[2]

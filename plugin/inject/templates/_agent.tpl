@@ -34,7 +34,10 @@
   {{ with $found.subPathExpr }}
     {{ $_ := set $found "subPathExpr" (include "inject.expand" (list $set.settings .)) }}
   {{ end }}
-  {{ if not $found.name }}
+  {{ if not (last .) }}
+    {{ include "inject.refuse" (list $set (index . 1) "is not set in the manifests, so the agent cannot find that path."
+        "The image may set it. Give etcd the path that it uses now, in the container's `env` or as a flag in --command") }}
+  {{ else if not $found.name }}
     {{ include "inject.refuse" (list $set (index . 1) "is" (quote (last .)) "which is not on a volume, so the agent cannot read it."
         "Use an absolute path on a volume. Data outside a volume does not survive the restart of its pod") }}
   {{ else if contains "$(?" (toString $found.subPathExpr) }}
