@@ -165,7 +165,8 @@ check_members() { # FIRST-ORDINAL REPLICAS
         unmatched=$(grep -vxF "$id" <<<"$unmatched") text="$text${text:+, }$to_set-$ordinal is ${id:-missing}"
     done
     [ -z "$unmatched" ] || report_check stop "these members belong to no pod: $(paste -sd' ' - <<<"$unmatched")." \
-        "They may be running under other peer URLs. Make the manifests' peer URL and replica count match \`etcdctl member list\`"
+        "They may be running under other peer URLs. Make the manifests' peer URL and replica count match \`etcdctl member list\`." \
+        "If a member is listed at localhost, register its pod's peer URL with \`etcdctl member update\`"
     [ -n "$unmatched" ] || [[ $text == *missing* ]] || report_check ok "each pod has a member: $text"
 }
 
