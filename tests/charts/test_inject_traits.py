@@ -162,3 +162,9 @@ def test_a_data_directory_that_only_the_image_sets(tmp_path):
     source = Input().flags(data_dir=None).bitnami("8.12.0")
     assert "the path that it uses now" in refusal(tmp_path, source)
     assert "data directory  /data\n" in accepted(tmp_path, source, "--command=etcd --data-dir=/data")[2]
+
+
+def test_a_rollout_that_stops_several_members(tmp_path):
+    source = Input()
+    source.objects[0]["spec"]["updateStrategy"] = {"rollingUpdate": {"maxUnavailable": 2}}
+    assert "--checked=max-unavailable" in refusal(tmp_path, source)
