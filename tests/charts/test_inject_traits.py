@@ -168,3 +168,9 @@ def test_a_rollout_that_stops_several_members(tmp_path):
     source = Input()
     source.objects[0]["spec"]["updateStrategy"] = {"rollingUpdate": {"maxUnavailable": 2}}
     assert "--checked=max-unavailable" in refusal(tmp_path, source)
+
+
+@pytest.mark.parametrize("variable, stored, user", [("", "", None), (PASSWORD, "", None), (PASSWORD, "eA==", "root")], ids=["value", "Secret", "not empty"])
+def test_an_empty_password_is_no_credential(tmp_path, variable, stored, user):
+    found, objects, _ = accepted(tmp_path, Input().env(ETCD_ROOT_PASSWORD=variable).add("Secret", "root", data={"word": stored}))
+    assert settings_of(found["usher"], objects).get("USHER_USER") == user

@@ -135,6 +135,7 @@
     {{ if eq (toString ($entry).name) "ETCD_ROOT_PASSWORD" }}
       {{ $password = omit $entry "name" }}
       {{ if $entry.value }}{{ $password = dict "value" $set.settings.ETCD_ROOT_PASSWORD }}{{ end }}
+      {{ if include "inject.isEmptyVariable" (list $set $entry) }}{{ $password = dict }}{{ end }}
       {{ $_ := set $set "passwordIndex" $index }}
     {{ end }}
   {{ end }}

@@ -68,6 +68,20 @@ that the input does not reveal becomes $(?NAME). */}}
   {{- end }}
 {{- end }}
 
+{{/* (list SET ENTRY): prints "true" if the input proves that an entry of `env` is empty. */}}
+{{- define "inject.isEmptyVariable" }}
+  {{- $entry := last . }}
+  {{- $reference := ($entry.valueFrom).secretKeyRef | default dict }}
+  {{- $key := toString $reference.key }}
+  {{- $secret := get (first .).neighbors (print "secret/" $reference.name) | default dict }}
+  {{- $field := ternary "stringData" "data" (hasKey (($secret.object).stringData | default dict) $key) }}
+  {{- $values := get ($secret.object | default dict) $field | default dict }}
+  {{- if not (or $entry.value $entry.valueFrom) }}true
+  {{- else if and (hasKey $values $key) (not (get $values $key)) }}true
+    {{- $_ := include "inject.guard" (list $secret (printf "/%s/%s" $field $key) (get $values $key)) }}
+  {{- end }}
+{{- end }}
+
 {{/* (list VARIABLES TEXT): prints TEXT with each $(NAME) replaced. $$ is an escape, and stays. */}}
 {{- define "inject.expand" }}
   {{- $variables := first . }}
