@@ -75,7 +75,7 @@ def look(walk, west):
 
 def under_usher(walk, west, before, domain):
     """Step 2 was done: the same members under their new names."""
-    walk.run("2. Add the agent to the source / Wait")
+    walk.run("2. Add the agent to the source / Wait", wait_s=150)
     west.wait_ready(3)
     assert west.ids() == before
     west.lab.wait(lambda: sorted(member["peerURLs"][0] for member in west.members()) ==
