@@ -42,19 +42,19 @@ static bool accept_end(struct backup *backup, struct usher_error *err)
 {
     const struct timeline_request *request = &backup->request;
     const struct store *store = request->store;
-    struct backup_end end = {.cluster = backup->goal.cluster,
-                             .revision = backup->goal.revision,
-                             .time_s = request->target.time_ms / 1000,
-                             .reader = store->reader,
-                             .own_revision = request->own_revision,
-                             .confirmed = request->confirmed,
-                             .has_quorum = request->has_quorum,
-                             .is_exact = !backup->is_single && !backup->shows_times};
+    struct backup_end facts = {.cluster = backup->goal.cluster,
+                               .revision = backup->goal.revision,
+                               .time_s = request->target.time_ms / 1000,
+                               .reader = store->reader,
+                               .own_revision = request->own_revision,
+                               .confirmed = request->confirmed,
+                               .has_quorum = request->has_quorum,
+                               .is_exact = !backup->is_single && !backup->shows_times};
     enum end_verdict verdict;
 
-    end.may_have_been_replaced = !backup->is_single && cluster_id_differs(end.cluster, store->choice.head->id) &&
-                                 !lineage_was_current(store->lineage, end.cluster, end.time_s);
-    verdict = target_judge_end(&end);
+    facts.may_have_been_replaced = !backup->is_single && cluster_id_differs(facts.cluster, store->choice.head->id) &&
+                                   !lineage_was_current(store->lineage, facts.cluster, facts.time_s);
+    verdict = target_judge_end(&facts);
     if (verdict == END_NOT_UPLOADED)
         return backup_refuse_not_uploaded(backup, err);
     if (verdict == END_OF_AN_ANCESTOR)
@@ -398,6 +398,8 @@ static bool plan_from_names(struct backup *backup, struct timeline_survey *out, 
                                     .newest = range.last,
                                     .oldest_s = backup_date_s(oldest->name.time, oldest->name.stored_s),
                                     .newest_s = backup_time_s(range.last_time)};
+    if (range.last_time == base->name.time)
+        out->newest_s = backup_date_s(base->name.time, base->name.stored_s);
     base->revision = base->name.revision;
     plan = timeline_plan(timeline, &backup->goal);
     return plan.base != NULL || backup_refuse_plan(backup, &plan, err);

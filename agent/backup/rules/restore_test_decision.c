@@ -10,7 +10,9 @@ int64_t restore_test_lag_limit_ms(int64_t changes_every_ms)
 
 enum reason restore_test_object_to_backup(const struct fetched_backup *backup)
 {
-    bool is_overdue = backup->snapshot_every_ms > 0 && backup->age_ms > AGE_INTERVALS * backup->snapshot_every_ms;
+    int64_t limit_ms = AGE_INTERVALS * backup->snapshot_every_ms;
+    /* A date in the future says nothing about the age. */
+    bool is_overdue = limit_ms > 0 && (backup->age_ms > limit_ms || backup->age_ms < -limit_ms);
 
     if (!cluster_id_equals(backup->cluster, backup->live_cluster))
         return REASON_RESTORE_TEST_OTHER_CLUSTER;

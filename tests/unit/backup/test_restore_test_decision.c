@@ -48,6 +48,8 @@ static void a_snapshot_that_lacks_writes_may_be_two_intervals_old(void **state)
     assert_int_equal(restore_test_object_to_backup(&backup), REASON_UNKNOWN);
     backup.live_revision++;
     assert_int_equal(restore_test_object_to_backup(&backup), REASON_RESTORE_TEST_BEHIND);
+    backup.age_ms = -2001;
+    assert_int_equal(restore_test_object_to_backup(&backup), REASON_RESTORE_TEST_BEHIND);
     backup.age_ms = 2000;
     assert_int_equal(restore_test_object_to_backup(&backup), REASON_UNKNOWN);
     backup.snapshot_every_ms = 0;
