@@ -96,6 +96,21 @@ static struct admin_decision decide_wait(struct admin_command *admin, void *self
     return verify_awaits(&check->facts);
 }
 
+/* An idle cluster is compacted up to its newest revision. For that one, etcd 3.5 and later return the hash that they
+ * saved during the compaction. Revision 0 makes them read the database. */
+static struct key_hash hash_member(const struct admin_command *admin, const struct check *check, const char *address)
+{
+    const struct world *world = admin->world;
+    struct deadline by = deadline_earlier(check->by, deadline_in_ms(HASH_MS));
+    struct key_hash keys = {0}, fresh = {0};
+
+    world->maintenance.hash_keys(world->self, address, check->facts.revision, by, &keys);
+    if (keys.newest == 0 || keys.newest != check->facts.revision)
+        return keys;
+    world->maintenance.hash_keys(world->self, address, 0, by, &fresh);
+    return fresh.newest > keys.newest ? keys : fresh;
+}
+
 static void hash_by_role(const struct admin_command *admin, struct check *check, bool leader)
 {
     const struct cluster_view *view = &admin->usher.view;
@@ -108,9 +123,7 @@ static void hash_by_role(const struct admin_command *admin, struct check *check,
             !etcd_has(version_parse(endpoint->version), ETCD_HASHES_KEYS))
             check->facts.keys[i].answer = KEYS_NOT_OFFERED;
         else
-            admin->world->maintenance.hash_keys(admin->world->self, endpoint->address, check->facts.revision,
-                                                deadline_earlier(check->by, deadline_in_ms(HASH_MS)),
-                                                &check->facts.keys[i]);
+            check->facts.keys[i] = hash_member(admin, check, endpoint->address);
     }
 }
 

@@ -256,3 +256,20 @@ def test_a_recovered_cluster_passes_once_a_reinstall_would_read_its_own_location
     wait_until(lambda: "restore.from" in warnings_of(pod), "the status warns")
     assert RestoreTest(pod).result()["reason"] == "restore-from-outdated"
     assert RestoreTest(pod, f"--restore-from=file:{folder}/").result()["ok"]
+
+
+@pytest.mark.slow
+@pytest.mark.every_version
+def test_verify_finds_the_corrupt_member_of_an_idle_compacted_cluster(bed):
+    """The test's advice relies on it. etcd 3.4 hashes no compacted revision."""
+    def verify():
+        return subprocess.run([USHER, "verify", f"--endpoints=http://{pods[0].client}"], timeout=120, check=False).returncode
+    pods = bed.grow(bed.set(3))
+    call(pods[0].client, "/v3/kv/put", {"key": b64(b"account"), "value": b64(b"balance=100")})
+    compact_after_a_put(pods[0].client)
+    assert verify() == (1 if bed.version == "3.4" else 0)
+    with open(pods[0].data / "member/snap/db", "r+b") as database:
+        for found in re.finditer(b"balance=100", database.read()):
+            database.seek(found.start())
+            database.write(b"balance=900")
+    assert verify() == (1 if bed.version == "3.4" else 3)

@@ -267,14 +267,18 @@ bool etcd_wire_read_key_hash(const char *text, size_t bytes, struct key_hash *ou
     const char *history = json_get_text(root, "compact_revision");
     bool was_never_compacted = history != NULL && strcmp(history, "-1") == 0;
     struct etcd_header header = {{0}, {0}};
-    uint64_t compacted = 0;
-    bool is_read = root != NULL && read_header(root, &header) && (hash == NULL || json_is_integer(hash)) &&
-                   json_integer_value(hash) >= 0 && json_integer_value(hash) <= UINT32_MAX &&
+    uint64_t compacted = 0, newest = 0;
+    bool is_read = root != NULL && read_header(root, &header) &&
+                   read_u64(json_object_get(root, "header"), "revision", &newest) &&
+                   (hash == NULL || json_is_integer(hash)) && json_integer_value(hash) >= 0 &&
+                   json_integer_value(hash) <= UINT32_MAX &&
                    (was_never_compacted || read_u64(root, "compact_revision", &compacted));
 
     if (is_read)
-        *out = (struct key_hash){
-            .answer = KEYS_HASHED, .hash = (uint32_t)json_integer_value(hash), .compacted = compacted};
+        *out = (struct key_hash){.answer = KEYS_HASHED,
+                                 .hash = (uint32_t)json_integer_value(hash),
+                                 .compacted = compacted,
+                                 .newest = newest};
     json_decref(root);
     return is_read;
 }

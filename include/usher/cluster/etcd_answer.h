@@ -66,4 +66,5 @@ struct key_hash {
     enum keys_answer answer;
     uint32_t hash;
     uint64_t compacted; /* the compact revision: hashes are comparable only if it is equal */
+    uint64_t newest;    /* the member's revision when it hashed; 0 = unknown */
 };
