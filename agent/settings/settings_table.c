@@ -317,6 +317,7 @@ const struct setting settings_table[] = {
     {"bootstrap", {NULL}, CUSTOM(set_bootstrap), "never", "POLICY", FOR_AGENT},
     {"restore-from", {NULL}, CUSTOM(set_restore_from), NULL, "SNAPSHOT", FOR_AGENT | FOR_TEST_RESTORE},
     {"restore-bump", {NULL}, NUMBER(restore_bump, 4000000000U), "1000000000", "N", FOR_AGENT | FOR_TEST_RESTORE},
+    {"member-volume-mib", {NULL}, NUMBER(member_volume_mib, 4000000000U), "0", "N", FOR_TEST_RESTORE},
     {"reset-root-password", {NULL}, SWITCH(resets_root_password), "false", NULL, FOR_AGENT | FOR_FETCH},
     {"set-record",
      {NULL},

@@ -18,6 +18,7 @@ def test_it_has_a_members_settings_and_changes_no_member():
     assert charts.pod_of(found) == charts.pod_of(charts.objects(*production))
     pod, member = template_of(found)["spec"], charts.containers_of(charts.pod_of(found))
     etcd, test = pod["containers"]
+    assert "--member-volume-mib=8192" in test["args"]
     assert (etcd["resources"], test["resources"]) == (member["etcd"]["resources"], member["usher"]["resources"])
     assert {flag.split("=")[0] for flag in set(etcd["command"]) - set(member["etcd"]["command"])} == {
         "test-restore", "--initial-advertise-peer-urls", "--advertise-client-urls"}

@@ -215,6 +215,7 @@ def test_it_fails_if_a_recovery_would_take_another_cluster_or_ask_or_not_start(b
     assert_fails(RestoreTest(pod), "unreadable", theirs.stem.split("-")[-1])
     theirs.unlink()
     assert_fails(RestoreTest(pod, etcd_flags=["--quota-backend-bytes=4096"]), "etcd-failed", "quota")
+    assert_fails(RestoreTest(pod, "--member-volume-mib=100"), "no-space", "123 MiB")
 
 
 @pytest.mark.slow

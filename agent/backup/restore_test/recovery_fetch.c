@@ -6,8 +6,9 @@
 #include "parts.h"
 #include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/util/json_fields.h"
+#include "usher/volume/snapshot_file.h"
 
-enum { LIST_MS = 60 * 1000, LISTINGS_PER_INTERVAL = 4 };
+enum { LIST_MS = 60 * 1000, LISTINGS_PER_INTERVAL = 4, MIB = 1024 * 1024 };
 
 static const struct job fetch_job = {.command = "fetch-snapshot", .inherits_input = true};
 
@@ -77,6 +78,22 @@ static bool await_fetch(struct restore_test *test, struct fetched_backup *out, s
     return true;
 }
 
+/* The test's own volume may be larger than a member's, which must hold the snapshot, the restored copy and the WAL. */
+static bool check_space(struct restore_test *test, struct usher_error *err)
+{
+    unsigned volume_mib = test->admin->settings->member_volume_mib;
+    struct snapshot_file file;
+    int64_t needed_mib;
+
+    snapshot_file_read(test->fetched_path, &file);
+    needed_mib = (2 * file.bytes + RESTORE_LOG_BYTES) / MIB + 1;
+    if (volume_mib == 0 || needed_mib <= volume_mib)
+        return true;
+    restore_test_fail(test, REASON_RESTORE_TEST_NO_SPACE, err);
+    return usher_error_seen(err, "it needs at least %" PRId64 " MiB, and the volume has %u MiB", needed_mib,
+                            volume_mib);
+}
+
 bool recovery_fetch(struct restore_test *test, struct usher_error *err)
 {
     const struct settings *settings = test->admin->settings;
@@ -95,7 +112,7 @@ bool recovery_fetch(struct restore_test *test, struct usher_error *err)
     test->revision = backup.revision;
     objection = restore_test_object_to_backup(&backup);
     if (objection == REASON_UNKNOWN)
-        return true;
+        return check_space(test, err);
     restore_test_fail(test, objection, err);
     return usher_error_seen(err,
                             "it restores revision %" PRIu64 " of cluster %" PRIx64 ". The live cluster is %" PRIx64

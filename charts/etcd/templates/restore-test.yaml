@@ -65,7 +65,8 @@ spec:
               {{- include "etcd.containerLimitsAndMounts" . | trim | nindent 14 }}
             - name: test
               command: [etcd-usher]
-              args: [test-restore, --timeout={{ $timeout }}s{{ include "etcd-usher.restoreFlags" . }}]
+              {{- $volumeBytes := ternary (include "etcd.bytes" (include "etcd.quantity" (toString $v.persistence.size))) "0" $v.persistence.enabled }}
+              args: [test-restore, --member-volume-mib={{ div $volumeBytes 1048576 }}, --timeout={{ $timeout }}s{{ include "etcd-usher.restoreFlags" . }}]
               {{- include "etcd-usher.containerBasics" . | nindent 14 }}
               env: {{- include "etcd-usher.env" . | nindent 16 }}
               {{- $mounts := include "etcd-usher.volumeMounts" . | fromYamlArray }}

@@ -31,6 +31,9 @@
     X(1687, RESTORE_TEST_NO_CLUSTER, "restore-test-no-cluster", "Snapshots",                                           \
       "the restore test cannot read the live cluster, so it says nothing about the backup",                            \
       "check the cluster with `etcd-usher status`, correct the error, and run the test again")                         \
+    X(1689, RESTORE_TEST_NO_SPACE, "restore-test-no-space", "Snapshots",                                               \
+      "the restore test failed: a recovery would not fit on a member's volume",                                        \
+      "grow the volumes (chart: persistence.size; docs/storage.md)")                                                   \
     X(1688, RESTORE_TEST_IN_USE, "restore-test-in-use", "Snapshots",                                                   \
       "a restore test needs a plan directory and a data directory of its own",                                         \
       "run it in its own pod: `kubectl create job NAME --from=cronjob/STATEFULSET-restore-test` "                      \

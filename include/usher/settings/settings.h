@@ -108,6 +108,7 @@ struct settings {
     char restore_from[PATH_BYTES];  /* the snapshot to bootstrap the cluster from; "" = none */
     bool resets_root_password;      /* in the data that is restored */
     unsigned restore_bump;          /* added to the restored revision; 0 = unchanged */
+    unsigned member_volume_mib;     /* for the restore test; 0 = unknown */
     char cluster_token[NAME_BYTES]; /* ETCD_INITIAL_CLUSTER_TOKEN / --initial-cluster-token, default etcd-cluster */
     enum leave_policy leave;        /* default: proven in Kubernetes, else asked */
     int64_t leave_timeout_ms;       /* default 25 s */
