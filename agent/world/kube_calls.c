@@ -89,6 +89,8 @@ bool world_init_kube(struct real_world *real, const struct settings *settings, s
         return true;
     if (!needs_it && !has_token(settings)) {
         struct message warning;
+        if (settings->listen[0] == '\0') /* a command such as test-restore, to which --leave does not apply */
+            return true;
         message_set(&warning, "cannot use the Kubernetes API without a service account token, so --leave=proven never "
                               "removes a member");
         message_seen(&warning, "no token in %s", settings->service_account_dir);
