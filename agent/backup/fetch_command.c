@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "backup/store/store_parts.h"
 #include "location_job.h"
 #include "usher/backup/continuous/timeline.h"
 #include "usher/backup/entry_points.h"
@@ -74,7 +75,8 @@ static bool fetch(const struct settings *settings, struct store *store, struct u
 {
     const char *path = settings->operands[1];
     const struct store_limits limits = location_job_limits(settings);
-    const struct timeline_request request = {.store = store, .limits = &limits, .has_no_target_flags = true};
+    const struct timeline_request request = {
+        .store = store, .limits = &limits, .has_no_target_flags = true, .may_be_given_up = true};
     char unfinished[PATH_MAX], users[PASSWORD_USERS_BYTES] = "";
     struct timeline_result result = {0};
 
@@ -82,6 +84,7 @@ static bool fetch(const struct settings *settings, struct store *store, struct u
         return usher_error_set(err, "the path of FILE is too long");
     if (access(path, F_OK) == 0)
         return usher_error_set(err, "%s already exists", path);
+    store->reader.own = settings->own_cluster;
     (void)unlink(unfinished); /* of an attempt that was killed */
     if (timeline_fetch(&request, unfinished, &result, err) &&
         (!settings->resets_root_password || password_reset_in_snapshot(&settings->tls, unfinished, users, err)) &&

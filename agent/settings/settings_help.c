@@ -85,6 +85,7 @@ static const struct flag_help {
     {"restore-bump",
      "raise the revision of a restored snapshot by N, so that watchers list their keys again; 0 keeps the revision"},
     {"member-volume-mib", "size of the data volume on which a recovery must fit, in MiB; 0 skips that check"},
+    {"own-cluster", "the cluster that the restore replaces, whose history is read"},
     {"reset-root-password",
      "in the restored data, give root and --user the agent's current password; `restore` ignores the variable"},
     {"expect-cluster-id", "refuse to join a cluster with any other ID"},

@@ -232,6 +232,11 @@ static bool set_restart_hung_after(struct settings *settings, const char *text, 
     return true;
 }
 
+static bool set_own_cluster(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return id_from_hex(text, &settings->own_cluster.value) || usher_error_set(err, "a cluster ID in hexadecimal");
+}
+
 /* --- The table --- */
 static const struct choice booleans[] = {{"true", true}, {"false", false}, {0}};
 static const struct choice leave_policies[] = {
@@ -381,6 +386,7 @@ const struct setting settings_table[] = {
      NULL,
      "ID",
      FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY | FOR_FETCH | FOR_TEST_RESTORE},
+    {"own-cluster", {NULL}, CUSTOM(set_own_cluster), NULL, "ID", FOR_FETCH},
     {"write", {NULL}, TEXT(history.write_to), NULL, "FILE", FOR_SNAPSHOT},
     {"overwrite", {NULL}, SWITCH(history.overwrites), "false", NULL, FOR_UNDELETE},
     {"keys", {NULL}, SWITCH(history.lists_keys), "false", NULL, FOR_CHANGES},

@@ -282,3 +282,17 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
     assert refused.code == 3 and recovery in refused.output, refused.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--allow-older", "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(lost.pods[0].client)
+
+
+@pytest.mark.one_version
+def test_the_fetch_for_a_permit_does_not_take_a_rehearsals_data(bed, deploy):
+    def fetch():
+        return subprocess.run([USHER, "fetch-snapshot", production.location, bed.folder / "fetched.db", f"--own-cluster={own}"], capture_output=True,
+                              text=True, timeout=60)
+    production = start_production(bed, deploy)
+    own = Cluster.of(production.pods[0]).id
+    write_and_save(production, start_from_backup(bed, deploy, production, "staging"), "test-data")
+    refused = fetch()
+    assert refused.returncode == 1 and "--from-cluster" in refused.stderr
+    write_and_save(production, production, "later")
+    assert json.loads(fetch().stdout)["cluster"] == own

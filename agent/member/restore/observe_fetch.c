@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "usher/member/restore/restore.h"
+#include "usher/member/restore/rules/restore_sources.h"
 #include "usher/util/json_fields.h"
 
 /* The job retries most failures itself. This is for one after which it has exited. */
@@ -27,12 +28,14 @@ static bool start(struct usher *usher, const char *path, int64_t now_ms)
 {
     const struct world *world = usher->world;
     const struct cluster_id named = usher->settings->history.cluster;
+    const struct cluster_id cluster = cluster_id_is_known(named) ? named : restore_target_cluster(&usher->record);
     char flag[sizeof "--from-cluster=" + ID_TEXT_BYTES];
     const char *const arguments[] = {usher->settings->restore_from, path, "--scheduled",
-                                     cluster_id_is_known(named) ? flag : NULL, NULL};
+                                     cluster_id_is_known(cluster) ? flag : NULL, NULL};
     struct usher_error err = {0};
 
-    snprintf(flag, sizeof flag, "--from-cluster=%llx", (unsigned long long)named.value);
+    snprintf(flag, sizeof flag, "%s=%" PRIx64, cluster_id_is_known(named) ? "--from-cluster" : "--own-cluster",
+             cluster.value);
     usher->observed.fetch.began_at_ms = now_ms;
     if (world->jobs.start(world->self, &fetch_job, arguments, 0, &err))
         return true;

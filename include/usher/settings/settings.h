@@ -107,6 +107,7 @@ struct settings {
     char set_record[PATH_BYTES];    /* "", "file:PATH" or "configmap:NAME" */
     char restore_from[PATH_BYTES];  /* the snapshot to bootstrap the cluster from; "" = none */
     bool resets_root_password;      /* in the data that is restored */
+    struct cluster_id own_cluster;  /* that the result of fetch-snapshot replaces; 0 = none */
     unsigned restore_bump;          /* added to the restored revision; 0 = unchanged */
     unsigned member_volume_mib;     /* for the restore test; 0 = unknown */
     char cluster_token[NAME_BYTES]; /* ETCD_INITIAL_CLUSTER_TOKEN / --initial-cluster-token, default etcd-cluster */
