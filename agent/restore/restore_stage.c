@@ -233,17 +233,6 @@ static uint64_t highest_known_revision(const struct restore_run *run)
     return highest;
 }
 
-/* The record does not say whether the last restore has raised the revision. The cluster's revision shows that. */
-static uint64_t start_revision(const struct restore_run *run)
-{
-    const struct set_record *record = &run->admin->usher.record;
-    uint64_t raised = record->restore.revision + run->admin->settings->restore_bump;
-
-    if (!set_record_replaced(record, record->restore.replaces))
-        return 0;
-    return highest_known_revision(run) >= raised ? raised : record->restore.revision;
-}
-
 /* Another cluster has revisions of the same numbers, so the backup must be of this one. */
 static bool may_read_cluster(const struct restore_run *run, struct cluster_id backed_up)
 {
@@ -289,7 +278,6 @@ static bool fetch_from_location(struct restore_run *run, const struct store_limi
                                              .target = settings->history.to,
                                              .own_revision = highest_known_revision(run),
                                              .has_quorum = run->facts.live_revision > 0,
-                                             .own_start = start_revision(run),
                                              .may_be_given_up = run->facts.live_revision == 0,
                                              .confirmed = confirmed_revision(settings)};
     const struct store_result *result = store_result(run->store);

@@ -122,13 +122,14 @@ static bool resolve_time(struct backup *backup, struct usher_error *err)
 static struct timeline_choice choose_for_revision(const struct backup *backup)
 {
     const struct timeline_request *request = &backup->request;
-    const struct revision_target target = {.revision = request->target.revision,
-                                           .head = request->store->choice.head->id,
-                                           .is_named = cluster_id_is_known(request->store->reader.named),
-                                           .is_own = backup->result.is_own_history,
-                                           .prefers_own = request->prefers_own_cluster,
-                                           .own_start = request->own_start,
-                                           .own_revision = request->own_revision};
+    const struct revision_target target = {
+        .revision = request->target.revision,
+        .head = request->store->choice.head->id,
+        .is_named = cluster_id_is_known(request->store->reader.named),
+        .is_own = backup->result.is_own_history,
+        .prefers_own = request->prefers_own_cluster,
+        .own_start = lineage_start_revision(&request->store->reader.restore, request->own_revision),
+        .own_revision = request->own_revision};
 
     return target_choose_cluster(&backup->timeline, &target);
 }

@@ -396,6 +396,26 @@ bool lineage_was_replaced(const struct lineage *lineage, struct cluster_id ances
 }
 
 /* --- what the set record knows ------------------------------------------------------------------------------------ */
+struct last_restore lineage_last_restore(const struct set_record *record)
+{
+    const struct restore_request *request = &record->restore;
+    struct last_restore restore = {.replaced = request->replaces, .revision = request->revision};
+
+    if (!set_record_replaced(record, request->replaces))
+        return (struct last_restore){0};
+    for (size_t i = 0; i < request->member_count; i++)
+        if (request->members[i].revision > restore.replaced_revision)
+            restore.replaced_revision = request->members[i].revision;
+    return restore;
+}
+
+uint64_t lineage_start_revision(const struct last_restore *restore, uint64_t revision)
+{
+    uint64_t raised = restore->revision + USUAL_BUMP;
+
+    return restore->revision > 0 && revision >= raised ? raised : restore->revision;
+}
+
 size_t lineage_recorded_restores(const struct set_record *record, struct cluster_id cluster,
                                  struct lineage_marker out[FORGOTTEN_MAX])
 {
@@ -409,8 +429,11 @@ size_t lineage_recorded_restores(const struct set_record *record, struct cluster
         out[count++] = (struct lineage_marker){.cluster = cluster, .origin.replaced = record->forgotten[at - 1]};
         cluster = record->forgotten[at - 1];
     }
-    if (count > 0 && cluster_id_equals(record->restore.replaces, out[0].origin.replaced))
+    if (count > 0 && cluster_id_equals(record->restore.replaces, out[0].origin.replaced)) {
+        const struct cluster_origin origin = lineage_recorded_origin(record, out[0].cluster);
+        (void)cluster_origin_merge(&out[0].origin, &origin);
         out[0].replaced_at_s = record->restore.at_s;
+    }
     return count;
 }
 

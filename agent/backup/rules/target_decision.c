@@ -29,6 +29,14 @@ static bool had_reader_left(const struct backup_end *end)
            origin->restored_at_s < end->time_s;
 }
 
+static bool was_replaced_before_upload(const struct backup_end *end)
+{
+    const struct last_restore *restore = &end->reader.restore;
+
+    return !cluster_id_is_known(end->reader.named) && cluster_id_equals(restore->replaced, end->cluster) &&
+           restore->replaced_revision > end->revision;
+}
+
 enum end_verdict target_judge_end(const struct backup_end *end)
 {
     bool is_own = cluster_id_equals(end->cluster, end->reader.own);
@@ -37,7 +45,7 @@ enum end_verdict target_judge_end(const struct backup_end *end)
         return END_NOT_UPLOADED;
     if (is_own && end->has_quorum)
         return END_IDLE;
-    if (end->is_exact && (end->may_have_been_replaced || had_reader_left(end)))
+    if (end->is_exact && (end->may_have_been_replaced || had_reader_left(end) || was_replaced_before_upload(end)))
         return END_OF_AN_ANCESTOR;
     return END_UNKNOWN;
 }

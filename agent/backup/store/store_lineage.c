@@ -90,6 +90,7 @@ bool store_write_marker(struct store *store, const struct lineage_marker *marker
 void store_set_own_cluster(struct store *store, struct cluster_id cluster, const struct set_record *record)
 {
     store->reader.own = cluster;
+    store->reader.restore = lineage_last_restore(record);
     store->restore_count = lineage_recorded_restores(record, cluster, store->restores);
 }
 

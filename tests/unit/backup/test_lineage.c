@@ -191,6 +191,26 @@ static void only_a_restore_gives_the_record_an_origin(void **state)
     assert_int_equal(lineage_recorded_origin(&record, id('c')).replaced.value, 0);
 }
 
+static void the_record_has_the_revisions_of_the_last_restore(void **state)
+{
+    static struct set_record record = {
+        .cluster = {'q'},
+        .replaced = {{'p'}},
+        .forgotten = {{'p'}},
+        .forgotten_count = 1,
+        .restore = {
+            .replaces = {'p'}, .revision = 3, .member_count = 2, .members = {{.revision = 9}, {.revision = 8}}}};
+    struct last_restore restore = lineage_last_restore(&record);
+
+    (void)state;
+    assert_int_equal(lineage_start_revision(&restore, 2000000000), 0);
+    record.replaced_count = 1;
+    restore = lineage_last_restore(&record);
+    assert_int_equal(restore.replaced_revision, 9);
+    assert_int_equal(lineage_start_revision(&restore, 4), 3);
+    assert_int_equal(lineage_start_revision(&restore, 1000000003), 1000000003);
+}
+
 static void marker_names_are_a_stored_format(void **state)
 {
     static const char *const invalid[] = {
@@ -230,6 +250,7 @@ int main(void)
         cmocka_unit_test(a_replaced_cluster_has_no_time_after_the_restore),
         cmocka_unit_test(a_copy_is_a_cluster_whose_source_went_on),
         cmocka_unit_test(only_a_restore_gives_the_record_an_origin),
+        cmocka_unit_test(the_record_has_the_revisions_of_the_last_restore),
         cmocka_unit_test(marker_names_are_a_stored_format),
     };
     return cmocka_run_group_tests_name("lineage", tests, NULL, NULL);

@@ -22,7 +22,6 @@ struct timeline_request {
     bool reads_only_own_cluster; /* no other is chosen at all */
     uint64_t own_revision;       /* that the caller's cluster is known to have reached; 0 = unknown */
     bool has_quorum;             /* so it has no later one */
-    uint64_t own_start;          /* the revision at which a restore has started it; 0 = unknown */
     bool may_be_given_up;        /* it does not run, so a cluster that was restored from it may be its recovery */
     uint64_t confirmed;          /* the revision that a user was shown: later changes are left out; 0 = none */
     bool has_no_target_flags;    /* the caller is --restore-from, so messages must not advise --to-revision for it */

@@ -77,11 +77,19 @@ static inline bool lineage_is_head(const struct lineage_cluster *cluster)
     return cluster->has_files && !cluster->is_continued;
 }
 
+/* The set's last restore in place. Zeroed = unknown. */
+struct last_restore {
+    struct cluster_id replaced;
+    uint64_t replaced_revision; /* the highest that a member of that cluster has reported */
+    uint64_t revision;          /* of the restored data, before any revision bump */
+};
+
 struct lineage_reader {
     struct cluster_id named;      /* --from-cluster; 0 = none */
     struct cluster_id own;        /* 0 = the reader has no cluster, as with --restore-from, or it is unknown */
     bool is_member;               /* it has a member's settings or data, even if `own` is unknown */
     struct cluster_origin origin; /* of `own`, as saved on the volume */
+    struct last_restore restore;
 };
 
 struct lineage_choice {
@@ -102,6 +110,10 @@ bool lineage_was_replaced(const struct lineage *lineage, struct cluster_id ances
 /* --- what the set record knows --- */
 /* The origin of `cluster` if the record shows that a restore created it; else unknown. */
 struct cluster_origin lineage_recorded_origin(const struct set_record *record, struct cluster_id cluster);
+struct last_restore lineage_last_restore(const struct set_record *record);
+/* The revision at which that restore has started a cluster that now has `revision`. It assumes the default bump, or
+ * none. */
+uint64_t lineage_start_revision(const struct last_restore *restore, uint64_t revision);
 /* Stores a marker without a time for each restore in place that led to `cluster`, the latest first. Returns their
  * number. */
 size_t lineage_recorded_restores(const struct set_record *record, struct cluster_id cluster,
