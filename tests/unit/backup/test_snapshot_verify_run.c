@@ -90,7 +90,7 @@ static int set_up(void **state)
     fake.view.list_from.value = 1;
     for (size_t i = 0; i < VOTERS; i++) {
         fake.view.endpoints[i].revision = 70;
-        keys[i] = (struct key_hash){KEYS_HASHED, 0x77, 5};
+        keys[i] = (struct key_hash){KEYS_HASHED, 0x77, 5, 0};
     }
     admin = calloc(1, sizeof *admin);
     admin_init(admin, &fake.settings, &fake.world, &fake.store);

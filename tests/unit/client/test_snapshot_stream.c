@@ -332,8 +332,8 @@ static const struct responses {
     struct key_hash keys;
 } responses[] = {
 #define HEADER "{\"header\":{\"cluster_id\":\"9\",\"member_id\":\"1\"}"
-    {200, HEADER ",\"hash\":3493659730,\"compact_revision\":\"7\"}", {KEYS_HASHED, 3493659730, 7}},
-    {200, HEADER ",\"hash\":17,\"compact_revision\":\"-1\"}", {KEYS_HASHED, 17, 0}}, /* never compacted */
+    {200, HEADER ",\"hash\":3493659730,\"compact_revision\":\"7\"}", {KEYS_HASHED, 3493659730, 7, 0}},
+    {200, HEADER ",\"hash\":17,\"compact_revision\":\"-1\"}", {KEYS_HASHED, 17, 0, 0}}, /* never compacted */
     {200, HEADER ",\"hash\":4294967296}", {0}},
     {200, HEADER ",\"hash\":\"17\"}", {0}},
     {200, "{\"hash\":17}", {0}},
@@ -363,7 +363,7 @@ static void hash_kv_responses_are_classified(void **state)
 
     for (size_t i = 0; i < sizeof responses / sizeof responses[0]; i++) {
         struct fake_server server;
-        struct key_hash keys = {KEYS_HASHED, 1, 1};
+        struct key_hash keys = {KEYS_HASHED, 1, 1, 0};
         fake_server_start(&server, send_response, (void *)(uintptr_t)&responses[i]);
         etcd_client_hash_keys(&bench->client, server.url, 70, deadline_in_ms(LONG_MS), &keys);
         if (keys.answer != responses[i].keys.answer || keys.hash != responses[i].keys.hash ||

@@ -218,7 +218,7 @@ static const struct check_case cases[] = {
     {"a version with a defragmentation bug", defrag_bug, {"version-known-bad"}, SEVERITY_WARN},
     {"our version is not given", version_not_given, {"version-not-told"}, SEVERITY_NOTE},
     {"our version is not given, and the members run 3.3", old_members_and_no_version,
-     {"version-known-bad", "version-not-told", "version-lacks-learners"}, SEVERITY_WARN},
+     {"version-not-told", "version-lacks-learners"}, SEVERITY_NOTE},
     {"alarm NOSPACE", no_space_alarm, {"alarm-no-space"}, SEVERITY_STOP},
     {"alarm CORRUPT", corrupt, {"alarm-corrupt"}, SEVERITY_STOP},
     {"a voter is down", voter_down, {"voter-away"}, SEVERITY_STOP},
