@@ -278,8 +278,9 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
     site.scale_to_zero()
     lost.replace_volumes(*lost.pods)
     wait_until(lambda: lost.pods[0].probe("/status?own")[1], "the agent responds")
-    refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes")
-    assert refused.code == 3 and recovery in refused.output, refused.output
+    for flags in [], ["--to-time", f"{next_second():%FT%TZ}"]:
+        refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes", *flags)
+        assert refused.code == 3 and "for a recovery" in refused.output and recovery in refused.output, refused.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--allow-older", "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(lost.pods[0].client)
 

@@ -57,6 +57,8 @@ static bool accept_end(struct backup *backup, struct usher_error *err)
     verdict = target_judge_end(&facts);
     if (verdict == END_NOT_UPLOADED)
         return backup_refuse_not_uploaded(backup, err);
+    if (verdict == END_DIVERGED)
+        return backup_refuse_ahead(backup, err);
     if (verdict == END_OF_AN_ANCESTOR)
         return backup_refuse_between_clusters(backup, err);
     if (verdict == END_UNKNOWN)

@@ -228,6 +228,14 @@ bool backup_refuse_not_uploaded(struct backup *backup, struct usher_error *err)
     return refuse(backup, REASON_TIMELINE_OUT_OF_RANGE, err);
 }
 
+bool backup_refuse_ahead(struct backup *backup, struct usher_error *err)
+{
+    usher_error_reason(err, REASON_TIMELINE_DIVERGED);
+    usher_error_seen(err, "the backup ends with revision %" PRIu64 ", and the cluster has only %" PRIu64,
+                     backup->goal.revision, backup->request.own_revision);
+    return refuse(backup, REASON_TIMELINE_DIVERGED, err);
+}
+
 bool backup_refuse_between_clusters(struct backup *backup, struct usher_error *err)
 {
     char time[UTC_TIME_BYTES];

@@ -103,8 +103,9 @@ bool backup_refuse_histories(struct backup *backup, const struct timeline_segmen
 /* The changes after the revision `before` (0 = none is known) have no known time. */
 bool backup_refuse_time(struct backup *backup, uint64_t before, struct usher_error *err);
 bool backup_refuse_clock(struct backup *backup, uint64_t before, struct usher_error *err); /* likewise */
-/* In these two, the backup of the goal's cluster ends at the goal's revision, before the time. */
+/* In these three, the backup of the goal's cluster ends at the goal's revision, before the time. */
 bool backup_refuse_not_uploaded(struct backup *backup, struct usher_error *err);
+bool backup_refuse_ahead(struct backup *backup, struct usher_error *err);
 bool backup_refuse_between_clusters(struct backup *backup, struct usher_error *err);
 /* A replay lacks the changes of `revision`. It could continue at `next`; 0 = nowhere. */
 bool backup_refuse_replay(struct backup *backup, uint64_t revision, uint64_t next, struct usher_error *err);

@@ -77,12 +77,16 @@ static bool confirm_parent(struct backup *backup, struct usher_error *err)
 static bool confirm_own(struct backup *backup, struct usher_error *err)
 {
     struct store *store = backup->request.store;
+    bool wants_its_end =
+        !backup_has_target(backup) || backup->request.target.time_ms / 1000 > store->choice.head->last_write_s;
 
-    if (!backup->request.may_be_given_up || !backup->result.is_own_history || backup_has_target(backup) ||
+    if (!backup->request.may_be_given_up || !backup->result.is_own_history || !wants_its_end ||
         cluster_id_is_known(store->reader.named) || !store->choice.head->is_continued)
         return true;
     store_ask_for_cluster(store, (struct cluster_id){0}, err);
-    return usher_error_seen(err, "; this cluster, %" PRIx64 ", has saved nothing since another was restored from it",
+    return usher_error_seen(err,
+                            "; this cluster, %" PRIx64
+                            ", has saved nothing since another was restored from it, for a recovery or a rehearsal",
                             store->reader.own.value);
 }
 

@@ -362,7 +362,8 @@ static bool select_until(struct lineage_cluster *cluster, int64_t until_s)
     return true;
 }
 
-/* The writes that a restore in place gave up stay in the history, so that it can be undone. */
+/* The writes that a restore in place gave up stay in the history, so that it can be undone. Two clusters that have
+ * replaced each other were a split brain, and stay apart. */
 void lineage_select(struct lineage *lineage, struct cluster_id head)
 {
     for (size_t i = 0; i < lineage->count; i++)
@@ -370,7 +371,8 @@ void lineage_select(struct lineage *lineage, struct cluster_id head)
     for (bool has_grown = true; has_grown;) {
         has_grown = false;
         for (const struct lineage_cluster *one = lineage->of; one < lineage->of + lineage->count; one++) {
-            has_grown |= select_until(one->replaced, one->selected_until_s);
+            if (!is_or_replaced(lineage, one->replaced, one))
+                has_grown |= select_until(one->replaced, one->selected_until_s);
             has_grown |= select_until(one->source, earlier(one->selected_until_s, one->left_source_s));
         }
     }

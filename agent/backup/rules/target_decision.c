@@ -44,7 +44,7 @@ enum end_verdict target_judge_end(const struct backup_end *end)
     if (is_own && end->own_revision > end->revision && end->confirmed != end->revision)
         return END_NOT_UPLOADED;
     if (is_own && end->has_quorum)
-        return END_IDLE;
+        return end->is_exact && end->own_revision < end->revision ? END_DIVERGED : END_IDLE;
     if (end->is_exact && (end->may_have_been_replaced || had_reader_left(end) || was_replaced_before_upload(end)))
         return END_OF_AN_ANCESTOR;
     return END_UNKNOWN;

@@ -32,6 +32,7 @@ enum end_verdict {
     END_UNKNOWN = 0,   /* it is accepted with a warning */
     END_IDLE,          /* the running cluster has no later change */
     END_NOT_UPLOADED,  /* it has some */
+    END_DIVERGED,      /* it has not reached the backup's revision, as after a start from older volumes */
     END_OF_AN_ANCESTOR /* the time may belong to a later cluster, which has no backup of it */
 };
 

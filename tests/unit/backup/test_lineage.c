@@ -146,6 +146,10 @@ static void a_replaced_cluster_has_no_time_after_the_restore(void **state)
     assert_true(lineage_was_replaced(&lineage, id('q'), 401));
     assert_false(lineage_was_replaced(&lineage, id('r'), 900));
     assert_false(lineage_was_replaced(&lineage, id('s'), 900));
+
+    list("a=b b=a a2@100 b3@110");
+    lineage_select(&lineage, id('a'));
+    assert_int_equal(lineage_find(&lineage, id('b'))->selected_until_s, 0);
 }
 
 static void a_copy_is_a_cluster_whose_source_went_on(void **state)

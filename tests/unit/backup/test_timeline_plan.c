@@ -329,6 +329,8 @@ static void a_time_after_the_backup_is_refused_if_it_is_known_to_lack_changes(vo
         {{.reader.own = {'b'}, .own_revision = 11, .has_quorum = true, .is_exact = true}, END_UNKNOWN},
         {{.reader.restore = {.replaced = {'a'}, .replaced_revision = 11}, .is_exact = true}, END_OF_AN_ANCESTOR},
         {{.reader.restore = {.replaced = {'a'}, .replaced_revision = 10}, .is_exact = true}, END_UNKNOWN},
+        {{.reader.own = {'a'}, .own_revision = 9, .has_quorum = true, .is_exact = true}, END_DIVERGED},
+        {{.reader.own = {'a'}, .own_revision = 10, .has_quorum = true, .is_exact = true}, END_IDLE},
         {{.may_have_been_replaced = true}, END_UNKNOWN},
         {{.may_have_been_replaced = true, .is_exact = true}, END_OF_AN_ANCESTOR},
         {{.reader.origin = {.source = {'a'}, .restored_at_s = 99}, .is_exact = true}, END_OF_AN_ANCESTOR},
