@@ -29,6 +29,9 @@ bool admin_may_act(struct admin_command *admin, struct usher_error *err)
 
     if (admin->owner_was_checked || !admin->world->has_kubernetes)
         return true;
+    /* These two change nothing, so they also work in a copied namespace. */
+    if (admin->settings->only_checks || admin->settings->history.write_to[0] != '\0')
+        return true;
     observe_record(usher);
     admin->owner_was_checked = record_owner_may_act(&usher->record);
     if (admin->owner_was_checked) {

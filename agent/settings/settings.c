@@ -351,21 +351,22 @@ static void fill_local_defaults(struct settings *settings, char *const environme
  * used, and in a copied namespace as long as they write neither to etcd nor to a backup location. */
 static bool uses_record(enum settings_command command, const struct settings *settings)
 {
-    bool is_snapshot = command == SETTINGS_FOR_SNAPSHOT;
+    bool reads_backup =
+        command == SETTINGS_FOR_UNDELETE || settings->only_checks || settings->history.write_to[0] != '\0';
+    bool is_snapshot = command == SETTINGS_FOR_SNAPSHOT && !reads_backup;
     const char *target = settings->operand_count > 0 ? settings->operands[0] : "";
     char token[PATH_BYTES + 16];
 
-    if (command == SETTINGS_FOR_CHANGES || (is_snapshot && settings->history.write_to[0] != '\0'))
+    if (command == SETTINGS_FOR_CHANGES)
         return false;
     if (!is_snapshot && command != SETTINGS_FOR_TRANSFER_LEADER && command != SETTINGS_FOR_DEFRAG &&
-        command != SETTINGS_FOR_IMPORT_V2 && command != SETTINGS_FOR_UNDELETE && command != SETTINGS_FOR_SHIP)
+        command != SETTINGS_FOR_IMPORT_V2 && !reads_backup && command != SETTINGS_FOR_SHIP)
         return true;
-    if (is_snapshot && (settings->only_checks || settings->only_lists ||
-                        (strncmp(target, "s3:", 3) != 0 && strncmp(target, "file:", 5) != 0)))
+    if (is_snapshot && (settings->only_lists || (strncmp(target, "s3:", 3) != 0 && strncmp(target, "file:", 5) != 0)))
         return false;
     if (is_snapshot && (settings->snapshot_keep > 0 || settings->snapshot_keep_for_ms > 0) && !settings->from_volume)
-        return true;                                                                        /* retention needs it */
-    if (command == SETTINGS_FOR_UNDELETE && strncmp(settings->set_record, "file:", 5) == 0) /* to choose a backup */
+        return true;                                                    /* retention needs it */
+    if (reads_backup && strncmp(settings->set_record, "file:", 5) == 0) /* to choose a backup */
         return true;
     snprintf(token, sizeof token, "%s/token", settings->service_account_dir);
     return strncmp(settings->set_record, "configmap:", 10) == 0 && settings->in_kubernetes && access(token, R_OK) == 0;

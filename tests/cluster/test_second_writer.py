@@ -278,6 +278,8 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
     site.scale_to_zero()
     lost.replace_volumes(*lost.pods)
     wait_until(lambda: lost.pods[0].probe("/status?own")[1], "the agent responds")
+    checked = lost.exec(lost.pods[0], "snapshot", lost.location, "--check", "--output=json")
+    assert checked.returncode == 0 and recovery not in json.loads(checked.stdout)["place"]
     for flags in [], ["--to-time", f"{next_second():%FT%TZ}"]:
         refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes", *flags)
         assert refused.code == 3 and "for a recovery" in refused.output and recovery in refused.output, refused.output
