@@ -145,6 +145,21 @@ static void note_unlisted(struct restore_run *run, const char *location, bool ha
     run->facts.has_partial_listing |= has_responded;
 }
 
+/* A recovery and a rehearsal look the same, and a rescue must not depend on the backup location. */
+static void warn_of_successor(const struct restore_run *run, const struct store_entry *entries, size_t count)
+{
+    const struct set_record *record = &run->admin->usher.record;
+    const struct store_entry *latest = count > 0 ? &entries[count - 1] : NULL;
+
+    if (run->facts.mode == RESTORE_FROM_VOLUME && latest != NULL && !latest->is_copy &&
+        cluster_id_differs(latest->name.cluster, restore_target_cluster(record)) &&
+        !set_record_replaced(record, latest->name.cluster))
+        admin_print(run->admin,
+                    "warning: the latest backup is of another cluster: %s. If that has recovered this one, this volume "
+                    "lacks its writes. To keep them, restore that location with --from-cluster=%llx instead",
+                    latest->location, (unsigned long long)latest->name.cluster.value);
+}
+
 /* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed.
  * Returns false if the location cannot be listed. */
 static bool list_location(struct restore_run *run, struct store *store, const char *location)
@@ -173,6 +188,7 @@ static bool list_location(struct restore_run *run, struct store *store, const ch
         if (!entries[i].is_copy && (highest == NULL || entries[i].name.revision >= highest->name.revision))
             highest = &entries[i];
     }
+    warn_of_successor(run, entries, count);
     add_backup(run, newest);
     add_backup(run, highest);
     add_changes(run, &timeline, location);
