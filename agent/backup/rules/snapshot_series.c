@@ -199,8 +199,11 @@ struct period {
     uint64_t lowest; /* revision among the current cluster's snapshots in it */
 };
 
-static int64_t pause_s(const struct snapshot_name *name, const struct snapshot_name *next)
+static int64_t pause_s(const struct snapshot_retention *retention, const struct snapshot_name *name,
+                       const struct snapshot_name *next)
 {
+    if (retention->is_bucket)
+        return name->stored_s > 0 ? next->stored_s - name->stored_s : 0;
     return backup_date_s(next->time, next->stored_s) - backup_date_s(name->time, name->stored_s);
 }
 
@@ -215,8 +218,8 @@ static struct period find_period(const struct snapshot_retention *retention, con
         bool is_ours = is_current(retention, names[i].cluster);
         if (names[i].time > retention->verified.time || (!is_ours && !was_replaced(retention, names[i].cluster)))
             continue;
-        if (next != NULL && retention->pause_max_s > 0 && pause_s(&names[i], next) > retention->pause_max_s)
-            period.start_s -= pause_s(&names[i], next) - retention->pause_max_s;
+        if (next != NULL && retention->pause_max_s > 0 && pause_s(retention, &names[i], next) > retention->pause_max_s)
+            period.start_s -= pause_s(retention, &names[i], next) - retention->pause_max_s;
         if (backup_time_s(names[i].time) < period.start_s)
             break;
         if (is_ours && names[i].revision < period.lowest)

@@ -163,8 +163,8 @@ void snapshot_prune(struct admin_command *admin, const struct snapshot_target *t
     if (!read_retention(admin, target, &retention))
         return;
     retention.is_space_short = is_space_short(target, store_written_bytes(target->store));
-    if (store_location(target->store)->kind == STORE_FILE) /* a local disk has no clock of its own */
-        retention.pause_max_s = 2 * admin->settings->snapshot_every_ms / 1000;
+    retention.is_bucket = store_location(target->store)->kind != STORE_FILE;
+    retention.pause_max_s = 2 * admin->settings->snapshot_every_ms / 1000; /* the store may share a wrong clock */
     if (store_prune(target->store, &retention, &limits, &why))
         return;
     *out_warning = why.message;

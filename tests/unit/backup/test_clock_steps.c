@@ -154,6 +154,9 @@ static void retention_deletes_only_what_has_expired_by_both_clocks(void **state)
         names[i] = name_of(&files[i]);
     expect_deletes(&retention, names, "xx..");
     retention.pause_max_s = 100;
+    retention.is_bucket = true;
+    expect_deletes(&retention, names, "x...");
+    retention.is_bucket = false;
     expect_deletes(&retention, names, "x...");
     for (size_t i = 0; i < FILES_MAX; i++) /* the member's clock was behind, and has been corrected */
         names[i].stored_s = names[3].stored_s;

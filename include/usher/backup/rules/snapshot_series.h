@@ -72,6 +72,7 @@ struct snapshot_retention {
     bool is_before_write;
     /* Of a longer pause between two snapshots, only this much counts toward `keep_for_s`; 0 = all of it. */
     int64_t pause_max_s;
+    bool is_bucket; /* S3 rejects a member whose clock differs from its own, so the store's dates show every step */
     /* names the clusters that a restore replaced; NULL, unread or of another cluster = none */
     const struct set_record *record;
     bool is_space_short; /* the next snapshot does not fit unless one is deleted */
