@@ -455,4 +455,4 @@ clean: ## remove build/
 	rm -rf build
 
 -include packaging/release.mk # optional, because the Dockerfile copies only this file
--include $(OBJECTS:.o=.d) $(BUILD)/agent/main.d $(TEST_OBJECTS:.o=.d)
+-include $(OBJECTS:.o=.d) $(BUILD)/agent/main.d $(TEST_OBJECTS:.o=.d) $(wildcard $(BUILD)/tests/cluster/*.d)
