@@ -104,9 +104,11 @@ bool snapshot_file_discard_tried(const char *data_dir, const char *wal_dir, stru
     return data_dir_remove_tree(path, err) && (wal_dir[0] == '\0' || data_dir_remove_tree(wal_path, err));
 }
 
+uint64_t restore_space_needed_bytes(uint64_t snapshot_bytes) { return 2 * snapshot_bytes + RESTORE_LOG_BYTES; }
+
 bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes, struct usher_error *err)
 {
-    uint64_t free_bytes, needed_bytes = 2 * snapshot_bytes + RESTORE_LOG_BYTES;
+    uint64_t free_bytes, needed_bytes = restore_space_needed_bytes(snapshot_bytes);
     struct statvfs disk;
 
     if (statvfs(data_dir, &disk) != 0)

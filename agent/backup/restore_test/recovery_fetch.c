@@ -1,5 +1,7 @@
 /* Reads the backup with the job of --restore-from, so the test has a recovery's choice of history and memory limit. */
+#include <errno.h>
 #include <inttypes.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include "backup/rules/restore_test_decision.h"
@@ -82,15 +84,16 @@ static bool await_fetch(struct restore_test *test, struct fetched_backup *out, s
 static bool check_space(struct restore_test *test, struct usher_error *err)
 {
     unsigned volume_mib = test->admin->settings->member_volume_mib;
-    struct snapshot_file file;
-    int64_t needed_mib;
+    struct stat file;
+    uint64_t needed_mib;
 
-    snapshot_file_read(test->fetched_path, &file);
-    needed_mib = (2 * file.bytes + RESTORE_LOG_BYTES) / MIB + 1;
+    if (stat(test->fetched_path, &file) != 0)
+        return usher_error_errno(err, errno, "cannot read the size of %s", test->fetched_path);
+    needed_mib = restore_space_needed_bytes((uint64_t)file.st_size) / MIB + 1;
     if (volume_mib == 0 || needed_mib <= volume_mib)
         return true;
     restore_test_fail(test, REASON_RESTORE_TEST_NO_SPACE, err);
-    return usher_error_seen(err, "it needs at least %" PRId64 " MiB, and the volume has %u MiB", needed_mib,
+    return usher_error_seen(err, "it needs at least %" PRIu64 " MiB, and the volume has %u MiB", needed_mib,
                             volume_mib);
 }
 

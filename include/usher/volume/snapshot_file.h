@@ -24,8 +24,10 @@ bool snapshot_file_has_staged(const char *data_dir, const char *keep_id);
 /* Deletes the data of a restore's trial (RESTORE_TRIED). Call it only while no request is in progress. */
 USHER_MUST_CHECK bool snapshot_file_discard_tried(const char *data_dir, const char *wal_dir, struct usher_error *err);
 
-/* Call before the existing cluster is abandoned. Requires free space for the snapshot, the restored database and the
- * WAL. Also returns true if the free space is unknown; the restore itself then reports a shortage. */
+/* The space for the snapshot, the restored database and the WAL. */
+uint64_t restore_space_needed_bytes(uint64_t snapshot_bytes);
+/* Call before the existing cluster is abandoned. Requires that much free space. Also returns true if the free space is
+ * unknown; the restore itself then reports a shortage. */
 USHER_MUST_CHECK bool restore_space_is_sufficient(const char *data_dir, uint64_t snapshot_bytes,
                                                   struct usher_error *err);
 
