@@ -73,15 +73,12 @@ static bool confirm_parent(struct backup *backup, struct usher_error *err)
                             choice->head->id.value);
 }
 
-/* A lost site that returns without its volumes must not silently drop the writes of the cluster that recovered it. */
 static bool confirm_own(struct backup *backup, struct usher_error *err)
 {
     struct store *store = backup->request.store;
-    bool wants_its_end =
-        !backup_has_target(backup) || backup->request.target.time_ms / 1000 > store->choice.head->last_write_s;
+    int64_t until_s = backup_has_target(backup) ? backup->request.target.time_ms / 1000 : INT64_MAX;
 
-    if (!backup->request.may_be_given_up || !backup->result.is_own_history || !wants_its_end ||
-        cluster_id_is_known(store->reader.named) || !store->choice.head->is_continued)
+    if (!backup->request.may_be_given_up || !lineage_may_omit_recovery(store->choice.head, &store->reader, until_s))
         return true;
     store_ask_for_cluster(store, (struct cluster_id){0}, err);
     return usher_error_seen(err,

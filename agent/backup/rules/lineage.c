@@ -354,6 +354,12 @@ struct lineage_choice lineage_choose(const struct lineage *lineage, struct linea
     return (struct lineage_choice){0};
 }
 
+bool lineage_may_omit_recovery(const struct lineage_cluster *head, const struct lineage_reader *reader, int64_t until_s)
+{
+    return cluster_id_equals(head->id, reader->own) && !cluster_id_is_known(reader->named) && head->is_continued &&
+           until_s > head->last_write_s;
+}
+
 static bool select_until(struct lineage_cluster *cluster, int64_t until_s)
 {
     if (cluster == NULL || cluster->selected_until_s >= until_s)
