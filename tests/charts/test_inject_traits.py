@@ -3,7 +3,7 @@ import shutil
 
 import charts
 import pytest
-from inject_inputs import IMAGE, PLAIN, PLUGIN, Input, environment, inject, location_of, settings_of
+from inject_inputs import IMAGE, PLAIN, PLUGIN, Input, environment, etcd_set, inject, location_of, settings_of
 from test_inject import by_name, kustomize
 
 PASSWORD = {"secretKeyRef": {"name": "root", "key": "word"}}
@@ -167,7 +167,8 @@ def test_a_data_directory_that_only_the_image_sets(tmp_path):
 def test_a_rollout_that_stops_several_members(tmp_path):
     source = Input()
     source.objects[0]["spec"]["updateStrategy"] = {"rollingUpdate": {"maxUnavailable": 2}}
-    assert "--checked=max-unavailable" in refusal(tmp_path, source)
+    _, objects, _ = accepted(tmp_path, source)
+    assert etcd_set(objects)["spec"]["updateStrategy"] == {"rollingUpdate": {"maxUnavailable": 1}}
 
 
 @pytest.mark.parametrize("variable, stored, user", [("", "", None), (PASSWORD, "", None), (PASSWORD, "eA==", "root")], ids=["value", "Secret", "not empty"])

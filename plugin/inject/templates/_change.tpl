@@ -4,12 +4,21 @@
   {{ $_ := set . "podPlace" (dict "document" .document "path" "/spec/template/spec" "value" .pod) }}
   {{ $_ = set . "etcdPlace" (dict "document" .document "path" .etcdPath "value" .etcd) }}
   {{ include "inject.guardInputs" . }}
-  {{ range $step := list "libraryContext" "containers" "checkPod" "changeEtcd" "changePod" "permissions" "headlessService" "networkPolicy" }}
+  {{ range $step := list "libraryContext" "containers" "checkPod" "changeEtcd" "changePod" "updateStrategy" "permissions" "headlessService" "networkPolicy" }}
     {{ include (print "inject." $step) $ }}
   {{ end }}
   {{ include "inject.note" (list . "added" (print .name "-usher:") (join ", " .added)) }}
-  {{ if eq (toString (.document.object.spec.updateStrategy).type) "OnDelete" }}
+{{ end }}
+
+{{/* In the first rollout, no agent holds a pod whose member the quorum needs. */}}
+{{ define "inject.updateStrategy" }}
+  {{ $strategy := .document.object.spec.updateStrategy }}
+  {{ if eq (toString ($strategy).type) "OnDelete" }}
     {{ include "inject.note" (list . "the update strategy is OnDelete: delete the pods one at a time to start the agent") }}
+  {{ else if ne ((($strategy).rollingUpdate).maxUnavailable | default 1 | toString) "1" }}
+    {{ $place := dict "document" .document "path" "/spec/updateStrategy/rollingUpdate" "value" $strategy.rollingUpdate }}
+    {{ include "inject.put" (list $place "maxUnavailable" 1) }}
+    {{ include "inject.note" (list . "set maxUnavailable to 1, because the rollout could otherwise stop a majority of the members") }}
   {{ end }}
 {{ end }}
 

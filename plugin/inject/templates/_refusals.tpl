@@ -11,11 +11,6 @@
       {{ include "inject.giveUp" (list $set "the StatefulSet needs a valid name and a serviceName, but has" (quote .)) }}
     {{ end }}
   {{ end }}
-  {{ $unavailable := ((.document.object.spec.updateStrategy).rollingUpdate).maxUnavailable | default 1 | toString }}
-  {{ if ne $unavailable "1" }}
-    {{ include "inject.refuseUnlessChecked" (list . "max-unavailable" "the update strategy has maxUnavailable" (print $unavailable ",")
-        "so the rollout may stop a majority of the members. Set it to 1. If the pods already have the agent, pass") }}
-  {{ end }}
   {{ $containers := concat (.pod.initContainers | default list) .pod.containers }}
   {{ range concat $containers (.pod.volumes | default list) }}
     {{ if has (toString .name) (list "usher" "usher-install" "usher-token" "usher-client") }}
