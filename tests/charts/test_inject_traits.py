@@ -164,6 +164,13 @@ def test_a_data_directory_that_only_the_image_sets(tmp_path):
     assert "data directory  /data\n" in accepted(tmp_path, source, "--command=etcd --data-dir=/data")[2]
 
 
+def test_data_on_a_host_path_gets_a_warning(tmp_path):
+    source = Input().spec(volumes=[{"name": "disk", "hostPath": {"path": "/var/lib/etcd"}}])
+    assert "hostPath" not in accepted(tmp_path, source)[2], "a claim of the same name replaces the volume"
+    del source.objects[0]["spec"]["volumeClaimTemplates"]
+    assert "hostPath" in accepted(tmp_path, source)[2]
+
+
 def test_a_rollout_that_stops_several_members(tmp_path):
     source = Input()
     source.objects[0]["spec"]["updateStrategy"] = {"rollingUpdate": {"maxUnavailable": 2}}

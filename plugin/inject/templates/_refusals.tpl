@@ -59,6 +59,9 @@ does not have those members yet, so the agent needs a permit to replace each one
       {{ else }}
         {{ include "inject.warn" (list $ $cause "If the cluster runs without the agent, each pod then waits for `kubectl usher approve POD`") }}
       {{ end }}
+    {{ else if and .hostPath (has .name $names) }}
+      {{ include "inject.warn" (list $ "etcd's volume" (quote .name) "is a hostPath, so a pod that restarts on another node does not find its data."
+          "The rollout then waits for that pod. Keep each pod on its node, for example with local PersistentVolumes") }}
     {{ end }}
   {{ end }}
 {{ end }}
