@@ -168,7 +168,7 @@ old_name() { # keeps the name of the source's client Service, unless both sites 
     say "# The target's Service is $new. This second Service lets clients keep using the name $set."
     say "extraObjects:"
     say "  - {apiVersion: v1, kind: Service, metadata: {name: $set}, spec: {ports: [{name: client, port: $port, targetPort: 2379}],"
-    say "      selector: {app.kubernetes.io/instance: '{{ .Release.Name }}', app.kubernetes.io/component: etcd}}}"
+    say "      selector: {app.kubernetes.io/name: '{{ include \"etcd.name\" . }}', app.kubernetes.io/instance: '{{ .Release.Name }}', app.kubernetes.io/component: etcd}}}"
 }
 
 endpoints() {
