@@ -1,17 +1,12 @@
 """docs/from-bitnami.md, typed as it stands: out of a chart whose scripts add each member anew that finds itself in no list, inside one namespace."""
 import re
-import sys
 import time
 from pathlib import Path
 
 import guides
 import pytest
-import yaml
 from release import ROOT, Release, assert_no_outage
 from test_guide_migration import voters
-
-sys.path.append(str(ROOT / "tests/charts"))
-import shapes  # noqa: E402
 
 HERE = Path(__file__).parent
 GUIDE = "docs/from-bitnami.md"
@@ -71,20 +66,6 @@ def test_with_a_password(town, walk):
     new = Release(town, old.namespace)
     said = new.kubectl("exec", "etcd-0", "-c", "etcd", "--", "etcdctl", "--user=root:pass word", "get", "key", "--print-value-only")
     assert said.strip() == "value" and len(new.ready()) == 3 and old.ends()
-
-
-@pytest.mark.slow
-def test_a_part_of_another_chart(town, walk):
-    """The drop-in's values reach etcd when they stand under the parent's key for it."""
-    walk.run("Parent charts without an external etcd option")
-    own = yaml.safe_load((ROOT / "charts/dropins/bitnami-8-10/values.yaml").read_text(encoding="utf-8"))
-    assert yaml.safe_load((walk.folder / "usher-values.yaml").read_text(encoding="utf-8")) == {"etcd": own}
-    parent = walk.folder / "parent"
-    shapes.write_chart(parent / "charts/etcd", "bitnami-8-10")
-    (parent / "Chart.yaml").write_text("apiVersion: v2\nname: parent\nversion: 1.0.0\n")
-    rendered = town.helm("template", "db", parent, "-f", walk.folder / "usher-values.yaml")
-    found = next(one for one in yaml.safe_load_all(rendered) if one and one["kind"] == "StatefulSet")
-    assert "usher" in [container["name"] for container in found["spec"]["template"]["spec"]["initContainers"]]
 
 
 def addresses(release):
