@@ -154,10 +154,11 @@ static void warn_of_successor(const struct restore_run *run, const struct store_
     if (run->facts.mode == RESTORE_FROM_VOLUME && latest != NULL && !latest->is_copy &&
         cluster_id_differs(latest->name.cluster, restore_target_cluster(record)) &&
         !set_record_replaced(record, latest->name.cluster))
-        admin_print(run->admin,
-                    "warning: the latest backup is of another cluster: %s. If that has recovered this one, this volume "
-                    "lacks its writes. To keep them, restore that location with --from-cluster=%llx instead",
-                    latest->location, (unsigned long long)latest->name.cluster.value);
+        admin_print(
+            run->admin,
+            "warning: the latest backup is of another cluster: %s. If that has recovered this one, this volume "
+            "lacks its writes. To keep them, restore that location with --from-cluster=%llx --allow-older instead",
+            latest->location, (unsigned long long)latest->name.cluster.value);
 }
 
 /* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed.

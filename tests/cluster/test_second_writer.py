@@ -1,6 +1,7 @@
 """A second cluster is created from production's values plus --restore-from, so it inherits production's backup location."""
 import json
 import os
+import re
 import signal
 import subprocess
 
@@ -27,11 +28,11 @@ def snapshots_of(folder, pod):
     return sorted(folder.glob(f"etcd-*-{Cluster.of(pod).id:0>16}.db*"))
 
 
-def start_production(bed, deploy, every="6h", **more):
+def start_production(bed, deploy, every="6h", size=1, **more):
     folder = bed.folder / "backups"
     folder.mkdir()
     values = {"USHER_SNAPSHOT_EVERY": every, "USHER_SNAPSHOT_TO": f"file:{folder}", **more}
-    production = deploy(bed.set(1, "production"), env=values).start()
+    production = deploy(bed.set(size, "production"), env=values).start()
     production.folder, production.location, production.values = folder, f"file:{folder}", values
     wait_until(lambda: "snapshot" in production.record, "the first snapshot")
     write_and_save(production, production, "customer")
@@ -284,6 +285,23 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
         refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes", *flags)
         assert refused.code == 3 and "for a recovery" in refused.output and recovery in refused.output, refused.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--allow-older", "--yes").outcome == COMPLETE
+    assert "after-the-recovery" in read_keys(lost.pods[0].client)
+
+
+@pytest.mark.one_version
+def test_a_rescue_at_a_returned_site_warns_of_its_recovery(bed, deploy):
+    lost = start_production(bed, deploy, size=2)
+    lost.lose_nodes(*lost.pods)
+    site = start_from_backup(bed, deploy, lost, "recovered")
+    write_and_save(lost, site, "after-the-recovery")
+    site.scale_to_zero()
+    lost.replace_volumes(lost.pods[1])
+    lost.return_nodes(lost.pods[0])
+    wait_until(lambda: all(pod.probe("/status?own")[1] for pod in lost.pods), "the agents respond")
+    warned = lost.kubectl.usher("rescue", "--dry-run")
+    advice = re.search(r"restore that location with (.*) instead", warned.output)
+    assert advice, warned.output
+    assert lost.kubectl.usher("restore", "--from", lost.location, *advice[1].split(), "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(lost.pods[0].client)
 
 
