@@ -118,6 +118,7 @@ def test_key_files_as_people_save_them(bed, check, key, other):
         assert check(content, file)["code"] == 0, saved
     assert check(content, "-", given=f"{other.private} {key.private}\n".encode())["code"] == 0
     assert check(content, "/dev/stdin", given=(other.text + key.text).encode())["code"] == 0
+    assert "--decryption-key=/dev/stdin" in str(check(content, "-", given=(other.text + key.text).encode()))
     mistyped = key.private[:-1] + ("Q" if key.private[-1] != "Q" else "P")
     for saved, reason, words in [(other.text, "wrong", "none match"), (f"# {key.private}\n{other.text}", "wrong", "none match"), ("", "missing", "no line"),
                                  (key.public, "missing", "passphrase are not read"), (mistyped, "missing", "mistyped"), ("x" * 100_000, "missing", "no line")]:
