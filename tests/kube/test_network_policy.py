@@ -1,4 +1,4 @@
-"""The NetworkPolicy of the production values, enforced by kube-router."""
+"""The NetworkPolicies of the production values and of `inject`, enforced by kube-router."""
 import json
 import subprocess
 
@@ -9,6 +9,7 @@ from lab.lab import tool
 from release import CHART, ROOT
 from scenario.site import Site, read_yaml
 from test_disaster import KEY, s3_url  # noqa: F401
+from test_inject_manifests import MANIFESTS, Installation
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
 CLIENT, PEER, AGENT = 2379, 2380, 2383
@@ -75,3 +76,23 @@ def test_the_policy_admits_every_procedure_and_no_stranger(lab, s3_url, tmp_path
     target.check(3, writer)
     assert source.ends()
     assert open_ports(source, target) == open_ports(target, target) == set()
+
+
+def test_inject_extends_a_policy_for_the_agent_and_for_no_stranger(lab, tmp_path):
+    stranger = new_site(lab, "injected", tmp_path, "kv")
+    installation = Installation(lab, stranger.namespace, tmp_path, MANIFESTS["bare-names"])
+    release, members = installation.release, [{"podSelector": {"matchLabels": {"app": "kv"}}}]
+    stranger.selector = release.selector
+    installation.manifest.objects.append({
+        "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "kv"},
+        "spec": {**members[0], "policyTypes": ["Ingress", "Egress"],
+                 "ingress": [{"from": members, "ports": [{"port": PEER}, {"port": CLIENT}]}, {"from": [{"ipBlock": {"cidr": f"{lab.addresses.host}/32"}}]}],
+                 "egress": [{"to": members, "ports": [{"port": PEER}, {"port": CLIENT}]}, {"ports": [{"port": 53, "protocol": "UDP"}]}]}})
+    installation.install()
+    writer = release.write(pause=0.1)
+    installation.inject("--check")
+    installation.apply(installation.inject())
+    release.wait_rolled().check(3)
+    release.scale(4).check(4)
+    release.scale(3).check(3, writer)
+    assert open_ports(stranger, stranger) == set()
