@@ -1,13 +1,13 @@
 #include "client_secrets.h"
 
 #include <openssl/crypto.h>
-#include <openssl/rand.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "kube_data.h"
+#include "random_text.h"
 #include "usher/util/json_fields.h"
 #include "usher/util/log.h"
 
@@ -15,12 +15,13 @@
 #define PASSWORD_KEY "ETCDCTL_PASSWORD"
 
 /* bcrypt, with which etcd stores a password, takes 72 bytes. */
-enum { RANDOM_BYTES = 24, PASSWORD_MAX_BYTES = 72, VALUE_BYTES = 256 * 1024 };
+enum { PASSWORD_MAX_BYTES = 72, VALUE_BYTES = 256 * 1024 };
 
 struct run {
     struct kube_client *client;
-    json_t *publish, *users; /* owned; `users` is indexed by name */
-    char ca[VALUE_BYTES];    /* "" without TLS */
+    const char *rotated_user; /* gets a new password; "" = none */
+    json_t *publish, *users;  /* owned; `users` is indexed by name */
+    char ca[VALUE_BYTES];     /* "" without TLS */
     char value[VALUE_BYTES];
 };
 
@@ -83,11 +84,11 @@ static bool publish_ca(struct run *run, const char *name, struct usher_error *er
 }
 
 /* Leaves the password in run->value. `known` is that of users.json, or NULL. */
-static bool choose_password(struct run *run, const struct kube_data *secret, const char *known, struct usher_error *err)
+static bool choose_password(struct run *run, const char *user, const struct kube_data *secret, const char *known,
+                            struct usher_error *err)
 {
-    unsigned char random[RANDOM_BYTES];
-    bool is_chosen;
-
+    if (strcmp(user, run->rotated_user) == 0)
+        return random_text(RANDOM_PASSWORD_BYTES, run->value, err);
     kube_data_get(secret, PASSWORD_KEY, run->value, sizeof run->value);
     if (!secret->exists && known != NULL)
         snprintf(run->value, sizeof run->value, "%s", known);
@@ -100,12 +101,7 @@ static bool choose_password(struct run *run, const struct kube_data *secret, con
                                 "remove a final newline or a byte-order mark, or empty that key to get a generated "
                                 "password. Then run this job again");
     }
-    if (run->value[0] != '\0')
-        return true;
-    is_chosen = RAND_priv_bytes(random, sizeof random) == 1 &&
-                OPENSSL_buf2hexstr_ex(run->value, sizeof run->value, NULL, random, sizeof random, '\0') == 1;
-    OPENSSL_cleanse(random, sizeof random);
-    return is_chosen || usher_error_set(err, "cannot generate a password: the random number generator failed");
+    return run->value[0] != '\0' || random_text(RANDOM_PASSWORD_BYTES, run->value, err);
 }
 
 /* Writes the user's own Secret, and adds the password to its entry in run->users. */
@@ -119,7 +115,7 @@ static bool ensure_user(struct run *run, const char *name, const char *known_pas
     if (prefix == NULL || snprintf(secret_name, sizeof secret_name, "%s%s", prefix, name) >= NAME_BYTES)
         return usher_error_set(err, "--publish: `userPrefix` is missing, or too long for the user %.100s", name);
     is_done = kube_data_read(run->client, KUBE_SECRET, secret_name, &secret, err) &&
-              choose_password(run, &secret, known_password, err) &&
+              choose_password(run, name, &secret, known_password, err) &&
               (json_object_set_new(json_object_get(run->users, name), "password", json_string(run->value)) == 0 ||
                usher_error_set(err, "out of memory"));
     if (is_done) {
@@ -177,6 +173,15 @@ static bool ensure_users(struct run *run, const char *secret_name, struct usher_
     return is_done;
 }
 
+static bool check_rotated_user(const struct run *run, struct usher_error *err)
+{
+    if (run->rotated_user[0] == '\0' || json_object_get(run->users, run->rotated_user) != NULL)
+        return true;
+    usher_error_set(err, "%s is not in the release's auth.users, so no password was changed", run->rotated_user);
+    usher_error_next(err, "check the name. For a user that the chart has not created, run `etcdctl user passwd`");
+    return usher_error_exit(err, USHER_EXIT_REFUSED);
+}
+
 static bool publish(struct run *run, struct usher_error *err)
 {
     const char *ca_map = json_get_text(run->publish, "caConfigMap"),
@@ -211,7 +216,7 @@ bool client_secrets_ensure(struct kube_client *client, const struct secrets_sett
     struct run *run;
     bool is_done;
 
-    if (settings->publish[0] == '\0')
+    if (settings->publish[0] == '\0' && settings->rotate_user[0] == '\0')
         return true;
     run = calloc(1, sizeof *run);
     if (run == NULL)
@@ -219,7 +224,8 @@ bool client_secrets_ensure(struct kube_client *client, const struct secrets_sett
     run->client = client;
     run->publish = json_loads(settings->publish, 0, NULL);
     run->users = users_by_name(settings->users);
-    is_done = publish(run, err);
+    run->rotated_user = settings->rotate_user;
+    is_done = check_rotated_user(run, err) && publish(run, err);
     json_decref(run->publish);
     json_decref(run->users);
     OPENSSL_cleanse(run, sizeof *run);

@@ -1,21 +1,22 @@
 #include "kube_data.h"
 
 #include <openssl/crypto.h>
-#include <openssl/rand.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "pki.h"
+#include "random_text.h"
 #include "secrets/rules/secret_decision.h"
 #include "usher/util/log.h"
 
-enum { PASSWORD_BYTES = 24, JWT_KEY_BYTES = 32 /* RFC 7518's minimum for HS256 */, SERVER = 0, PEER, LEAVES };
+enum { SERVER = 0, PEER, LEAVES };
 
 /* A Secret with one random value, in hexadecimal. */
 static const struct random_kind {
     const char *key, *noun;
-    size_t bytes; /* at most JWT_KEY_BYTES */
-} password_kind = {"password", "password", PASSWORD_BYTES}, jwt_kind = {"jwt.key", "JWT key", JWT_KEY_BYTES};
+    size_t bytes;
+} password_kind = {"password", "password", RANDOM_PASSWORD_BYTES},
+  jwt_kind = {"jwt.key", "JWT key", RANDOM_JWT_KEY_BYTES};
 
 struct run {
     struct kube_client *client;
@@ -60,15 +61,10 @@ static bool refuse_untrusted(const struct run *run, struct usher_error *err)
 static bool create_random(const struct run *run, const struct random_kind *kind, struct kube_data *secret,
                           struct usher_error *err)
 {
-    unsigned char random[JWT_KEY_BYTES];
-    char text[2 * JWT_KEY_BYTES + 1];
-    bool is_created;
+    char text[RANDOM_TEXT_BYTES];
+    bool is_created = random_text(kind->bytes, text, err) && kube_data_put(secret, kind->key, text, err) &&
+                      kube_data_write(run->client, secret, err);
 
-    if (RAND_priv_bytes(random, sizeof random) != 1 ||
-        OPENSSL_buf2hexstr_ex(text, sizeof text, NULL, random, kind->bytes, '\0') != 1)
-        return usher_error_set(err, "cannot generate a %s: the random number generator failed", kind->noun);
-    is_created = kube_data_put(secret, kind->key, text, err) && kube_data_write(run->client, secret, err);
-    OPENSSL_cleanse(random, sizeof random);
     OPENSSL_cleanse(text, sizeof text);
     if (is_created)
         log_info("created the Secret %s with a new %s", secret->name, kind->noun);
@@ -167,8 +163,9 @@ static bool check_new_cas(const struct run *run, struct usher_error *err)
         return true;
     usher_error_set(err, "etcd cannot use CA certificate %d of the Secret %s: it %s. No certificate was changed",
                     position, run->ca.name, problem);
-    usher_error_next(err, "remove it from that Secret, and create the CA as in docs/tls.md, \"Rotate the CA\". "
-                          "Certificates are not renewed until then");
+    usher_error_next(err,
+                     "remove it from that Secret, and create the CA as in docs/rotate-manually.md, \"Rotate the CA\". "
+                     "Certificates are not renewed until then");
     return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 
@@ -210,7 +207,8 @@ static bool ensure_leaf(struct run *run, struct kube_data *secret, const char *c
     if (action == SECRET_REFUSE_UNTRUSTED)
         return refuse_untrusted(run, err);
     if (action == SECRET_KEEP) {
-        log_info("the Secret %s is up to date", secret->name);
+        if (run->settings->rotate == ROTATION_NONE) /* a rotation may be about to change it */
+            log_info("the Secret %s is up to date", secret->name);
         return true;
     }
     if (action != SECRET_COPY_CA && !pki_issue(&run->signer, &request, &run->leaf, err))

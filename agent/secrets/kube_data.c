@@ -80,6 +80,28 @@ bool kube_data_put(struct kube_data *data, const char *key, const char *text, st
     return is_put || usher_error_set(err, "out of memory");
 }
 
+bool kube_data_rename(struct kube_data *data, const char *from, const char *to, struct usher_error *err)
+{
+    json_t *keys = json_object_get(data->object, "data");
+
+    if (!kube_data_has(data, from))
+        return usher_error_set(err, "%s has no key `%s`", data->name, from);
+    if (json_object_set(keys, to, json_object_get(keys, from)) != 0)
+        return usher_error_set(err, "out of memory");
+    kube_data_remove(data, from);
+    return true;
+}
+
+void kube_data_remove(struct kube_data *data, const char *key)
+{
+    (void)json_object_del(json_object_get(data->object, "data"), key); /* it fails only for a missing key */
+}
+
+const char *kube_data_version(const struct kube_data *data)
+{
+    return json_text_of(json_object_get(data->object, "metadata"), "resourceVersion");
+}
+
 bool kube_data_write(struct kube_client *client, struct kube_data *data, struct usher_error *err)
 {
     char path[HTTP_URL_BYTES], *body;

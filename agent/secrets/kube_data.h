@@ -23,6 +23,12 @@ bool kube_data_has(const struct kube_data *data, const char *key);
 void kube_data_get(const struct kube_data *data, const char *key, char *out, size_t out_bytes);
 /* Changes only the local copy. False: out of memory. */
 USHER_MUST_CHECK bool kube_data_put(struct kube_data *data, const char *key, const char *text, struct usher_error *err);
+/* Likewise. It replaces the key `to`, and fails if `from` is missing. */
+USHER_MUST_CHECK bool kube_data_rename(struct kube_data *data, const char *from, const char *to,
+                                       struct usher_error *err);
+void kube_data_remove(struct kube_data *data, const char *key);
+/* Its resourceVersion, borrowed until the next write; "" = it does not exist. */
+const char *kube_data_version(const struct kube_data *data);
 
 /* Creates the object, or replaces the version that was read. Fails if it was created or changed meanwhile. */
 USHER_MUST_CHECK bool kube_data_write(struct kube_client *client, struct kube_data *data, struct usher_error *err);

@@ -266,6 +266,23 @@ bool pki_bundle_contains(const char *bundle, const char *certificate)
     return is_there;
 }
 
+bool pki_bundle_edit(const char *bundle, const char *removed, const char *added, char out[PKI_PEM_BYTES],
+                     struct usher_error *err)
+{
+    BIO *in = pem_open(bundle, strlen(bundle)), *text = BIO_new(BIO_s_mem());
+    bool is_done = in != NULL && text != NULL;
+    X509 *found;
+
+    while (is_done && (found = PEM_read_bio_X509(in, NULL, NULL, NULL)) != NULL) {
+        is_done = contains(removed, found) || PEM_write_bio_X509(text, found) == 1;
+        X509_free(found);
+    }
+    is_done = is_done && BIO_puts(text, added) == (int)strlen(added) && read_pem(text, out);
+    BIO_free(in);
+    BIO_free(text);
+    return is_done || usher_error_set(err, "the changed list of CAs would be empty, or exceed %d bytes", PKI_PEM_BYTES);
+}
+
 static bool is_supported_key(const EVP_PKEY *key)
 {
     char curve[32] = "";

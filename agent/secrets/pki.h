@@ -31,6 +31,11 @@ const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair
 /* Is the first certificate of `certificate` among those of `bundle`? */
 bool pki_bundle_contains(const char *bundle, const char *certificate);
 
+/* Copies the certificates of `bundle` that are not in `removed`, and then `added`. Each of those two may be "". Fails
+ * if the result is empty or too large. */
+USHER_MUST_CHECK bool pki_bundle_edit(const char *bundle, const char *removed, const char *added,
+                                      char out[PKI_PEM_BYTES], struct usher_error *err);
+
 /* Why etcd could not load `bundle` or use one of its CAs, as static text about the PEM block at `out_position` (from
  * 1); NULL if no problem is known. Certificates that are also in the bundle `accepted` are not checked. */
 const char *pki_bundle_problem(const char *bundle, const char *accepted, int *out_position);

@@ -34,6 +34,7 @@ static const struct {
     [SETTINGS_FOR_VERIFY] = {FOR_READER | FOR_VERIFY, 0, ""},
     [SETTINGS_FOR_SECRETS] = {FOR_SECRETS, 0, ""},
     [SETTINGS_FOR_CHECK_AUTH] = {FOR_READER, 0, ""},
+    [SETTINGS_FOR_CHANGE_PASSWORD] = {FOR_READER | FOR_CHANGE_PASSWORD, 0, ""},
     [SETTINGS_FOR_ENABLE_AUTH] = {FOR_READER | FOR_ENABLE_AUTH, 0, ""},
     [SETTINGS_FOR_PREFLIGHT] = {FOR_INIT | FOR_PREFLIGHT, 0, ""},
     [SETTINGS_FOR_UNDELETE] = {FOR_READER | FOR_UNDELETE, 1, " [KEY]"},
@@ -50,11 +51,12 @@ bool setting_is_for(enum settings_command command, const struct setting *setting
     return (setting->commands & profiles[command].rows) != 0;
 }
 
-/* These are meant for one run. As variables of a pod they would change every backup, restore or undelete. */
+/* These are meant for one run. As variables of a pod they would change every later run. */
 bool setting_has_variable(const struct setting *setting)
 {
-    static const char *const flags_only[] = {"to-revision",  "to-time", "from-revision", "from-time", "from",
-                                             "from-cluster", "deletes", "write",         "overwrite", "keys"};
+    static const char *const flags_only[] = {"to-revision", "to-time",      "from-revision", "from-time",
+                                             "from",        "from-cluster", "deletes",       "write",
+                                             "overwrite",   "keys",         "rotate",        "rotate-user"};
 
     for (size_t i = 0; i < sizeof flags_only / sizeof flags_only[0]; i++)
         if (strcmp(setting->flag, flags_only[i]) == 0)

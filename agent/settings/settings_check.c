@@ -140,6 +140,9 @@ static void check_secrets(const struct secrets_settings *secrets, struct usher_e
                          "nothing to generate: give --password-secret, --jwt-secret, --server-secret or --peer-secret");
     if (has_ca != has_certificate || has_ca != (secrets->hosts[0] != '\0'))
         settings_problem(problems, "certificates need --ca-secret, --hosts, and --server-secret or --peer-secret");
+    if (secrets->rotate != ROTATION_NONE && secrets->stateful_set[0] == '\0')
+        settings_problem(problems,
+                         "--rotate needs --statefulset: a step is safe only if its pods have the previous one");
 }
 
 static void check_restore_test(const struct settings *settings, const struct settings_given *given,

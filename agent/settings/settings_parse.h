@@ -48,6 +48,7 @@ enum {
     FOR_ENABLE_AUTH = 1 << 23,
     FOR_VOLUME_JOB = 1 << 24, /* jobs that use the data directory and a backup location, but not etcd */
     FOR_TEST_RESTORE = 1 << 25,
+    FOR_CHANGE_PASSWORD = 1 << 26,
     FOR_HISTORY = FOR_UNDELETE | FOR_CHANGES,
     FOR_AGENT = FOR_INIT | FOR_SIDECAR,
     FOR_ETCD = FOR_AGENT | FOR_ADMIN | FOR_READER, /* commands that connect to etcd */
@@ -61,7 +62,7 @@ enum {
     FOR_STORE = FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY | FOR_SHIP | FOR_FETCH | FOR_VOLUME_JOB | FOR_TEST_RESTORE,
     /* Commands that can print their result as JSON. */
     FOR_REPORT = FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_DEFRAG | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE |
-                 FOR_RESCUE | FOR_MIGRATE | FOR_REPLACE | FOR_HISTORY | FOR_TEST_RESTORE,
+                 FOR_RESCUE | FOR_MIGRATE | FOR_REPLACE | FOR_HISTORY | FOR_TEST_RESTORE | FOR_CHANGE_PASSWORD,
     FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ADMIN | FOR_READER | FOR_SECRETS | FOR_FETCH | FOR_VOLUME_JOB,
 };
 
@@ -105,7 +106,7 @@ struct setting {
     int commands;
 };
 
-enum { SETTING_COUNT = 123 };
+enum { SETTING_COUNT = 126 };
 extern const struct setting settings_table[SETTING_COUNT];
 /* False if only its flag sets it. */
 bool setting_has_variable(const struct setting *setting);

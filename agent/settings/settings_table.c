@@ -249,6 +249,11 @@ static const struct choice unreadable_policies[] = {{"refuse", DATA_POLICY_REFUS
 static const struct choice orphan_policies[] = {{"own", true}, {"never", false}, {0}};
 static const struct choice leader_sides[] = {{"any", false}, {"ours", true}, {0}};
 static const struct choice leader_disks[] = {{"any", false}, {"fast", true}, {0}};
+static const struct choice rotation_steps[] = {{"ca-trust", ROTATION_CA_TRUST},
+                                               {"ca-sign", ROTATION_CA_SIGN},
+                                               {"ca-finish", ROTATION_CA_FINISH},
+                                               {"password", ROTATION_PASSWORD},
+                                               {0}};
 static const struct choice log_formats[] = {{"text", LOG_FORMAT_TEXT}, {"json", LOG_FORMAT_JSON}, {0}};
 static const struct choice log_levels[] = {
     {"debug", LOG_LEVEL_DEBUG}, {"info", LOG_LEVEL_INFO}, {"warn", LOG_LEVEL_WARN}, {"error", LOG_LEVEL_ERROR}, {0}};
@@ -416,6 +421,9 @@ const struct setting settings_table[] = {
     {"hosts", {NULL}, TEXT(secrets.hosts), NULL, "LIST", FOR_SECRETS},
     {"users", {NULL}, TEXT(secrets.users), NULL, "JSON", FOR_SECRETS},
     {"publish", {NULL}, TEXT(secrets.publish), NULL, "JSON", FOR_SECRETS},
+    {"rotate", {NULL}, ENUM(secrets.rotate, rotation_steps), NULL, "STEP", FOR_SECRETS},
+    {"rotate-user", {NULL}, TEXT(secrets.rotate_user), NULL, "NAME", FOR_SECRETS},
+    {"statefulset", {NULL}, TEXT(secrets.stateful_set), NULL, "NAME", FOR_SECRETS},
     {"log-format", {NULL}, ENUM(log_format, log_formats), NULL, "FORMAT", FOR_ALL},
     {"log-level", {NULL}, ENUM(log_level, log_levels), "info", "LEVEL", FOR_ALL},
     {"output", {NULL}, ENUM(output, output_formats), NULL, "FORMAT", FOR_REPORT},

@@ -6,6 +6,7 @@
 #include "usher/cli/command.h"
 #include "usher/client/etcd/maintenance.h"
 #include "usher/users/entry_points.h"
+#include "usher/util/json_fields.h"
 
 /* A pod whose Secret is out of date has only the old password. etcd accepts it, which would look like success. */
 static bool has_previous(const struct tls_settings *tls, struct usher_error *err)
@@ -16,7 +17,8 @@ static bool has_previous(const struct tls_settings *tls, struct usher_error *err
     if (access(path, R_OK) == 0)
         return true;
     usher_error_set(err, "cannot read %s, so no password change is prepared here. Nothing was changed", path);
-    usher_error_next(err, "give every agent both passwords first (docs/security.md, \"Change root's password\")");
+    usher_error_next(err,
+                     "give every agent both passwords first (docs/rotate-manually.md, \"Change root's password\")");
     return false;
 }
 
@@ -25,7 +27,7 @@ static enum usher_exit run_change_password(const struct settings *settings, cons
     struct etcd_client *client = calloc(1, sizeof *client);
     struct usher_error err = {.text = "out of memory"};
     enum usher_exit result = USHER_EXIT_FAILED;
-    bool was_changed;
+    bool wants_json = settings->output == STATUS_OUTPUT_JSON, was_changed;
 
     command_harden();
     if (settings->tls.user[0] == '\0' || settings->tls.password_file[0] == '\0') {
@@ -35,12 +37,17 @@ static enum usher_exit run_change_password(const struct settings *settings, cons
         result = USHER_EXIT_REFUSED;
     } else if (client != NULL && etcd_client_init(client, settings, -1, &err)) {
         if (etcd_auth_change_password(client, settings->local_endpoint, &was_changed, &err)) {
-            printf("%s %s the new password\n", settings->tls.user, was_changed ? "now has" : "already has");
+            fprintf(wants_json ? stderr : stdout, "%s %s the new password\n", settings->tls.user,
+                    was_changed ? "now has" : "already has");
             result = USHER_EXIT_DONE;
         }
         etcd_client_done(client);
     }
     free(client);
+    if (wants_json && result == USHER_EXIT_DONE && !json_print_line(stdout, json_pack("{sb}", "ok", true))) {
+        usher_error_set(&err, "cannot print the result");
+        result = USHER_EXIT_FAILED;
+    }
     return command_end(name, result, &err);
 }
 

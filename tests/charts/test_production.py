@@ -38,9 +38,10 @@ def test_the_job_creates_every_secret_that_the_pods_mount():
     assert charts.only(found, "CronJob")["spec"]["jobTemplate"]["spec"] == charts.only(found, "Job")["spec"]
 
 
-def test_the_job_may_not_change_the_ca_or_the_password():
-    rules = charts.only(charts.objects(*PRODUCTION), "Role", "etcd-secrets")["rules"]
-    assert {name for rule in rules if "update" in rule["verbs"] for name in rule["resourceNames"]} == {"etcd-secrets", "etcd-peer-tls", "etcd-server-tls"}
+def test_the_job_may_change_only_what_it_renews_or_rotates():
+    rules = charts.only(charts.objects(*PRODUCTION, "--set", "auth.jwt.enabled=true"), "Role", "etcd-secrets")["rules"]
+    assert {name for rule in rules if "update" in rule["verbs"] for name in rule["resourceNames"]} == {
+        "etcd-secrets", "etcd-peer-tls", "etcd-server-tls", "etcd-ca", "etcd-auth"}
 
 
 def test_a_changed_job_has_another_name():

@@ -25,7 +25,7 @@ ALL = (*READ_ME, "docs/across-clusters.md", "docs/applications.md", "docs/backup
        "docs/drop-in-files.md",
        "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/migrate-manually.md",
        "docs/migration-details.md", "docs/monitoring.md",
-       "docs/on-call.md", "docs/production.md", "docs/restore.md", "docs/restore-test.md",
+       "docs/on-call.md", "docs/production.md", "docs/restore.md", "docs/restore-test.md", "docs/rotate-manually.md",
        "docs/plugin.md", "docs/scaling.md", "docs/security.md", "docs/storage.md", "docs/tls.md", "docs/troubleshooting.md", "docs/undo-a-delete.md",
        "docs/tutorial.md", "docs/upgrades.md")
 BY_MACHINES = ("docs/from-kubeadm.md", "docs/migrate-machines.md", "docs/without-kubernetes.md")  # typed on machines, by tests/cluster/test_guide*.py

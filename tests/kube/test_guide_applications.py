@@ -21,6 +21,7 @@ def type_line(walk, line):
 def start(town, namespace, folder, values=""):
     town.kubectl("label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
     walk = guides.Walk(GUIDE, folder, guides.kubeconfig(folder / "kubeconfig", namespace, town=town), {"APP_NAMESPACE": "default"})
+    walk.env["PATH"] = f"{ROOT / 'plugin'}:{walk.env['PATH']}"
     notes = type_line(walk, f"helm install etcd charts/etcd {IMAGE} {values}")
     release = Release(town, namespace).wait_ready(3)
     run_client_pod(walk, notes)
@@ -84,7 +85,7 @@ def test_from_the_production_values(town, namespace, tmp_path):
     assert town.get("secret", "etcd-user-shop", "-n", "default")["data"] == town.get("secret", "etcd-user-shop", "-n", namespace)["data"]
     town.kubectl("delete", "secret", "etcd-user-shop", "-n", "default")
 
-    walk.run("Change a password")
+    walk.run("Change a password", answer="y")
     assert logs_in(walk, "shop", secret(release, "etcd-user-shop")["ETCDCTL_PASSWORD"]) and not logs_in(walk, "shop", first["ETCDCTL_PASSWORD"])
     start_watcher(walk)
     walk.run("Change credentials without downtime")
@@ -102,7 +103,6 @@ def test_from_the_production_values(town, namespace, tmp_path):
 
 def test_a_migration_with_production_values(town, namespace, tmp_path):
     walk, source = start(town, namespace, tmp_path, "-f charts/etcd/values-production.yaml -f users.yaml")
-    walk.env["PATH"] = f"{ROOT / 'plugin'}:{walk.env['PATH']}"
     walk.run("3. Give the Secret to the application")
     type_line(walk, "kubectl usher values --from town --to town >east.yaml")
     for command in re.findall(r"^#   (.*)", (tmp_path / "east.yaml").read_text(), re.M):

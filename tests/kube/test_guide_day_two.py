@@ -39,6 +39,12 @@ class Cluster:
         self.release.wait_ready(3)
         return self
 
+    def save_values(self, edit):
+        """Writes values.yaml: the release's values, changed by `edit`."""
+        values = json.loads(self.shell("helm get values etcd -o json").stdout)
+        edit(values)
+        (self.folder / "values.yaml").write_text(json.dumps(values))
+
     def use_generated_credentials(self):
         (self.folder / "ca.crt").write_text(self.secret("etcd-ca", "ca.crt"))
         self.trust("ca.crt")
@@ -118,7 +124,38 @@ def test_a_plaintext_cluster_is_secured(cluster):
 
 
 def test_the_ca_is_rotated(cluster):
-    walk = cluster.guide(TLS)
+    def refusal(phase):
+        done = cluster.shell(f"kubectl usher rotate-ca {phase} --yes")
+        assert done.returncode == 3, done
+        return done.stderr
+
+    def set_partition(ordinal):
+        release.kubectl("patch", "statefulset", "etcd", "-p", json.dumps({"spec": {"updateStrategy": {"rollingUpdate": {"partition": ordinal}}}}))
+    walk, release = cluster.guide(TLS), cluster.release
+    old = cluster.install("auth.users[0].name=shop,auth.users[0].read[0]=/shop/").use_generated_credentials().secret("etcd-ca", "ca.crt")
+    with cluster.writing("rotate the CA"):
+        assert "rotate-ca trust" in refusal("sign")
+        set_partition(1)
+        assert "partition" in cluster.shell("kubectl usher rotate-ca trust --yes").stderr
+        assert "1 of the pods" in refusal("sign")
+        set_partition(0)
+        restarted = release.uids()["etcd-2"]
+        walk.run("Rotate the CA / Trust a new CA", answer="y")
+        assert release.uids()["etcd-2"] == restarted
+        assert cluster.secret("etcd-user-shop", "ca.crt").count("BEGIN") == 2
+        cluster.use_generated_credentials()
+        walk.run("Rotate the CA / Sign with the new CA", answer="y")
+        walk.run("Rotate the CA / Distrust the old CA", answer="y")
+        cluster.use_generated_credentials()
+    assert old not in cluster.secret("etcd-peer-tls", "ca.crt")
+    pods = release.uids()
+    cluster.type("kubectl usher rotate-ca finish --yes && helm upgrade etcd charts/etcd --reuse-values")
+    assert release.wait_rolled().uids() == pods
+    release.scale(4).check(4)
+
+
+def test_the_ca_is_rotated_by_hand(cluster):
+    walk = cluster.guide("docs/rotate-manually.md")
     cluster.install("replicaCount=3").use_generated_credentials()
     with cluster.writing("rotate the CA"):
         walk.run("Rotate the CA / Create the new CA")
@@ -151,8 +188,10 @@ def test_volumes_grow_and_members_are_replaced(cluster):
     cluster.refuses("persistence.size=16Gi", "Grow the volumes")
     pods = release.uids()
     with cluster.writing("grow the volumes"):
-        walk.run("Grow the volumes")
-        walk.run("Grow the volumes")  # as after an interruption
+        assert cluster.shell("kubectl usher grow 1Gi --yes").returncode == 3
+        cluster.save_values(lambda values: values["persistence"].update(size="16Gi"))
+        walk.run("Grow the volumes", answer="y")
+        walk.run("Grow the volumes", answer="y")  # as after an interruption
     assert release.uids() == pods
     assert json.loads(cluster.shell("helm get values etcd -o json").stdout)["persistence"]["size"] == "16Gi"
     assert not [claim for claim in claims(release).values() if "deletionTimestamp" in claim["metadata"]]

@@ -1,5 +1,8 @@
 """docs/security.md on a release with the production values: the switch to JWT, and a change of root's password. Run with -s to see the figures."""
 import json
+import os
+import signal
+import subprocess
 
 import pytest
 from release import client, probe
@@ -61,7 +64,28 @@ def test_the_jwt_key_is_replaced(cluster, s3_url):  # noqa: F811
 
 def test_the_password_of_root_is_changed(cluster, s3_url):  # noqa: F811
     install_with_backups(cluster, s3_url, "replicaCount=3")
-    walk, release, old = cluster.guide(GUIDE), cluster.release, client.ROOT_PASSWORD[0]
+    release, old = cluster.release, client.ROOT_PASSWORD[0]
+    with subprocess.Popen(["kubectl-usher", "change-password", "root", "--yes"], env=cluster.env, start_new_session=True) as interrupted:
+        try:
+            release.lab.wait(lambda: len(release.ready()) < 3, "the first restart")
+        finally:
+            os.killpg(interrupted.pid, signal.SIGTERM)
+    new = cluster.secret("etcd-auth", "password")
+    assert cluster.secret("etcd-auth", "password.previous") == old != new
+
+    walk = cluster.guide(GUIDE)
+    walk.run("Change root's password", answer="y")
+    assert new not in walk.said and list(release.lab.get("secret", "etcd-auth", "-n", release.namespace)["data"]) == ["password"]
+    with pytest.raises(RuntimeError, match="authentication failed"):
+        uses_jwt(release)
+    client.ROOT_PASSWORD[:] = [new]
+    wait_for_backup(release)
+    assert "OK" in etcdctl(release, "put", "a", "b") and not release.events("AccessRefused")
+
+
+def test_the_password_of_root_is_changed_by_hand(cluster, s3_url):  # noqa: F811
+    install_with_backups(cluster, s3_url, "replicaCount=3")
+    walk, release, old = cluster.guide("docs/rotate-manually.md"), cluster.release, client.ROOT_PASSWORD[0]
     assert uses_jwt(release) == [True] * 3
     with cluster.writing("store both passwords"):
         walk.run("Change root's password / Store both passwords")

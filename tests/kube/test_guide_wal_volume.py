@@ -1,5 +1,4 @@
 """The production values with a separate WAL volume for each member."""
-import re
 from pathlib import Path
 
 import pytest
@@ -70,13 +69,8 @@ def test_restart_scale_and_grow(cluster):
 
     cluster.refuses("persistence.wal.enabled=false", "Use a separate WAL volume")
     cluster.refuses("persistence.wal.size=16Gi", "Grow the volumes")
-    walk = cluster.guide(STORAGE, SIZE="16Gi")
-    commands = walk.filled("\n".join(walk.guide.block("Grow the volumes").lines))
-    substitutions = re.findall(r"`(\S+)` with\s+`(\S+)`", walk.guide.text)
-    assert len(substitutions) == 3
-    for old, new in substitutions:
-        commands = commands.replace(old, new)
-    cluster.type(commands)
+    cluster.save_values(lambda values: values["persistence"]["wal"].update(size="16Gi"))
+    cluster.guide(STORAGE, SIZE="16Gi --volume wal").run("Grow the volumes", answer="y")
     sizes = {name: claim["status"]["capacity"]["storage"] for name, claim in claims(release).items()}
     assert sizes == {f"{volume}-{pod}": size for pod in PODS for volume, size in (("data", "8Gi"), ("wal", "16Gi"))}
 

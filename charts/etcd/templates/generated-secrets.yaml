@@ -63,10 +63,9 @@ template:
 {{- if include "etcd.secretsArgs" . }}
 {{- $name := printf "%s-secrets" (include "etcd.fullname" .) }}
 {{- $certificates := include "etcd.generatedCertificates" . | fromYaml | values | sortAlpha }}
-{{- $createdOnce := list }}
-{{- if $certificates }}{{ $createdOnce = append $createdOnce (printf "%s-ca" (include "etcd.fullname" .)) }}{{ end }}
-{{- if include "etcd.generatesPassword" . }}{{ $createdOnce = append $createdOnce (include "etcd.authSecret" .) }}{{ end }}
-{{- if include "etcd.generatesJwtKey" . }}{{ $createdOnce = append $createdOnce (include "etcd.jwtSecret" .) }}{{ end }}
+{{- $updated := $certificates }}
+{{- if $certificates }}{{ $updated = append $updated (printf "%s-ca" (include "etcd.fullname" .)) }}{{ end }}
+{{- if include "etcd.generatesPassword" . }}{{ $updated = append $updated (include "etcd.authSecret" .) }}{{ end }}
 {{- $job := include "etcd.secretsJob" . }}
 apiVersion: v1
 kind: ServiceAccount
@@ -83,11 +82,15 @@ rules:
   # Kubernetes cannot restrict `create` to names.
   - {apiGroups: [""], resources: [secrets, configmaps], verbs: [create]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}], verbs: [get, update]}
-  {{- with $createdOnce }}{{/* a rule without names would cover all Secrets */}}
-  - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson . }}, verbs: [get]}
+  {{- if include "etcd.generatesJwtKey" . }}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ include "etcd.jwtSecret" . | quote }}], verbs: [get]}
   {{- end }}
-  {{- with $certificates }}
+  {{- with $updated }}{{/* a rule without names would cover all Secrets */}}
   - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson . }}, verbs: [get, update]}
+  # A rotation checks that all members have restarted.
+  - {apiGroups: [""], resources: [pods], verbs: [get]}
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ include "etcd.fullname" $ }}], verbs: [get]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ include "etcd-usher.setRecordName" $ | quote }}], verbs: [get]}
   {{- end }}
   {{- with include "etcd.applicationRules" . }}{{ trim . | nindent 2 }}{{ end }}
 ---

@@ -18,3 +18,6 @@ enum { DAY_MINUTES = 24 * 60 }; /* in UTC */
 struct day_span {
     int from, until;
 };
+
+/* `etcd-usher secrets --rotate` (agent/secrets/rules/README.md, Rotation). */
+enum rotation_step { ROTATION_NONE = 0, ROTATION_CA_TRUST, ROTATION_CA_SIGN, ROTATION_CA_FINISH, ROTATION_PASSWORD };

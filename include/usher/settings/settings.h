@@ -84,6 +84,8 @@ struct secrets_settings {
     char hosts[4 * SETTING_TEXT_BYTES]; /* unparsed */
     /* JSON, unparsed (agent/secrets/client_secrets.h) */
     char users[16 * SETTING_TEXT_BYTES], publish[2 * SETTING_TEXT_BYTES];
+    enum rotation_step rotate;
+    char rotate_user[NAME_BYTES], stateful_set[NAME_BYTES];
 };
 
 struct settings {
@@ -202,6 +204,7 @@ enum settings_command {
     SETTINGS_FOR_REPLACE,
     SETTINGS_FOR_SECRETS,
     SETTINGS_FOR_CHECK_AUTH,
+    SETTINGS_FOR_CHANGE_PASSWORD,
     SETTINGS_FOR_UNDELETE,
     SETTINGS_FOR_CHANGES,
     SETTINGS_FOR_SHIP,

@@ -1,5 +1,4 @@
 """The step `rotate-ca` (docs/tls.md, "Rotate the CA")."""
-import shutil
 import socket
 import ssl
 
@@ -13,20 +12,14 @@ CLIENT_PORT, PEER_PORT = 2379, 2380
 def rotate_ca(scenario):
     """Afterwards, no member presents a certificate of the old CA, and no member accepts one."""
     site = scenario.site
-    walk, rotation = site.walk("docs/tls.md"), site.folder / "rotation"
-    walk.run("Rotate the CA / Create the new CA")
-    old_ca, new_ca = ((rotation / name).read_text() for name in ("old.crt", "new.crt"))
+    walk, old_ca = site.walk("docs/tls.md"), site.secret("ca", "ca.crt")
+    walk.run("Rotate the CA / Trust a new CA", answer="y")
+    new_ca = site.secret("ca", "next.crt")
     old_peer = as_peer(site, new_ca)
-
-    walk.run("Rotate the CA / Trust both CAs")
-    client.TLS[:] = [trusting((rotation / "both.crt").read_text())]
-    walk.run("Rotate the CA / Apply")
-    walk.run("Rotate the CA / Sign with the new CA")
-    walk.run("Rotate the CA / Apply")
-    walk.run("Rotate the CA / Distrust the old CA")
-    walk.run("Rotate the CA / Apply")
+    client.TLS[:] = [trusting(site.secret("server-tls", "ca.crt"))]
+    walk.run("Rotate the CA / Sign with the new CA", answer="y")
+    walk.run("Rotate the CA / Distrust the old CA", answer="y")
     client.TLS[:] = [trusting(new_ca)]
-    shutil.rmtree(rotation)
 
     new_peer = as_peer(site, new_ca)
     for pod in site.pods():
