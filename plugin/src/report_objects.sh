@@ -23,7 +23,7 @@ allowed_fields() { # PATTERN of the paths
 }
 
 allowed_record_fields() {
-    local data='claim|cluster-id|empty|endpoints|forgotten|left|marked|moved-away|origin|others|permit|progress|replaced|restore|slots|snapshot|users'
+    local data='claim|cluster-id|empty|endpoints|forgotten|left|marked|moved-away|others|owner|permit|replaced|restore|slots|snapshot|users'
     allowed_fields "metadata[.](name|uid|creationTimestamp)|data[.]($data)"
 }
 
