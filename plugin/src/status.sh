@@ -1,4 +1,4 @@
-# `kubectl usher status`. Any pod knows all members, also those in other Kubernetes clusters, so the first pod that answers is enough.
+# `kubectl usher status`. Any pod knows all members, also those in other Kubernetes clusters, so the first pod of a cluster that answers is enough.
 contexts='' status_set='' watch=''
 
 status_help() {
@@ -18,7 +18,7 @@ cluster flags:
   --contexts CONTEXT,...       the kubectl contexts of the members (default: the current one)
   --context CONTEXT            the same as --contexts
   -n, --namespace NAMESPACE    the namespace in all contexts (default: that of each context)
-  --set STATEFULSET            the StatefulSet (default: any that runs etcd-usher)
+  --set STATEFULSET            the StatefulSet (default: all that run etcd-usher)
 
 $(output_help)
 TEXT
@@ -51,6 +51,51 @@ report_of() { # CANDIDATE
     text=$(run_in_candidate "$1" status --output="${output:-table}") && [ -n "$text" ] && { [ "$output" != json ] || is_json "$text"; } && say "$text"
 }
 
+# Prints one report for each cluster. Two StatefulSets have the same cluster during a migration.
+# shellcheck disable=SC2086 # one word for each candidate
+report_each_cluster() {
+    local name own text id seen=''
+    for name in $(sort -u <<<"$set_names"); do
+        own=$(tr ' ' '\n' <<<"$candidates" | grep -E "/$name-[0-9]+\$")
+        text=$(output=json first_to_succeed report_of $own)
+        id=$(json_field "$text" cluster_id | grep -E '^[0-9a-f]+$')
+        [[ -z $id || "$seen " != *" $id "* ]] || continue
+        [ "$output" = json ] || text=$(first_to_succeed report_of $own)
+        if [ -z "$text" ]; then
+            warn "no agent of the StatefulSet $name responded, so its state is unknown. For its pods, add --set $name"
+            continue
+        fi
+        seen="$seen $id"
+        if [ "$output" = json ]; then say "$(tr -d '\r\n' <<<"$text")"; else printf 'StatefulSet %s:\n%s\n\n' "$name" "$text"; fi
+    done
+}
+
+# With -o json, the first cluster has the others in `other_clusters`.
+report_all_clusters() {
+    local reports
+    reports=$(report_each_cluster)
+    if [ "$output" = json ] && [ -n "$reports" ]; then
+        with_json_fields "\"other_clusters\":[$(sed 1d <<<"$reports" | paste -sd, -)]" "$(sed -n 1p <<<"$reports")"
+    else
+        printf %s "$reports"
+    fi
+}
+
+# kubectl's column STATUS names the cause, such as Init:ImagePullBackOff.
+# shellcheck disable=SC2086 # one word for each pod
+show_pods() {
+    local i names
+    for i in "${!context_list[@]}"; do
+        to=${context_list[i]}
+        names=$(agent_pods "$scratch/$i" 2>/dev/null | cut -d/ -f2)
+        [ -n "$names" ] || continue
+        kubectl_target get pod $names --request-timeout=10s -o wide | plain
+        say "For the events of a pod, run: $(printed_kubectl target describe pod "${names%%$'\n'*}")"
+    done
+}
+
+agent_pods() { grep ' usher ' "$1" | grep "^${status_set:-[^/]*}/"; } # FILE of status_pods
+
 # Returns only if no candidate responds.
 watch_in_any() { # CANDIDATE...
     local found terminal=''
@@ -75,11 +120,14 @@ upgrade the chart with separateNodes=preferred, and delete the Pending pods" ;;
     esac
 }
 
-# Adds the context `to` to `summary` and `summary_json`, and its running pods to `candidates`, the ready ones first.
+# Adds the context `to` to `summary` and `summary_json`, its StatefulSets to `set_names`, and its running pods to `candidates`, the ready ones first.
 summarize_context() { # FILE of status_pods, named by the context's number
-    local pods text error='' ready=null total=null
+    local pods names text error='' ready=null total=null
     if [ -e "$1" ]; then
-        pods=$(grep ' usher ' "$1" | grep "^${status_set:-[^/]*}/")
+        pods=$(agent_pods "$1")
+        names=$(awk -F/ '$2 ~ "^" $1 "-[0-9]+$" { print $1 }' <<<"$pods" | sort -u)
+        set_names=$set_names$names$'\n'
+        [[ $names != *$'\n'* ]] || has_several_sets=yes
         ready=$(grep -c '/Running/True/' <<<"$pods") total=$(grep -c . <<<"$pods")
         text="$ready of $total pods ready$(missing_nodes "$pods")"
         [ -n "$pods" ] || text="no pod runs etcd-usher${status_set:+ in the StatefulSet $status_set}${to_space:+ in the namespace $to_space}"
@@ -94,7 +142,7 @@ summarize_context() { # FILE of status_pods, named by the context's number
 
 # shellcheck disable=SC2086 # one word for each process or candidate
 status_command() {
-    local context_list i pids='' candidates='' report='' summary='' summary_json='' warning=''
+    local context_list i pids='' candidates='' report='' summary='' summary_json='' warning='' set_names='' has_several_sets=''
     [ -n "$contexts" ] || contexts=$(current_context) || exit
     case ,$contexts, in *,,*) usage_error "--contexts: \"$contexts\" contains an empty name." ;; esac
     state='Nothing was changed.'
@@ -117,7 +165,14 @@ status_command() {
         [ -n "$warning" ] || warning=$(<"$scratch/$i.warning")
     done
     progress "asking the pods in $contexts"
-    if [ -n "$watch" ]; then watch_in_any $candidates; else report=$(first_to_succeed report_of $candidates); fi
+    if [ -n "$watch" ]; then
+        [ -z "$has_several_sets" ] || warn "several StatefulSets run etcd-usher, and --watch shows only one cluster. Select it with --set"
+        watch_in_any $candidates
+    elif [ -n "$has_several_sets" ]; then
+        report=$(report_all_clusters)
+    else
+        report=$(first_to_succeed report_of $candidates)
+    fi
     if [ "$output" != json ]; then
         [ -z "$report" ] || printf '%s\n\n' "$report"
         printf %s "$summary"
@@ -127,5 +182,6 @@ status_command() {
         result="{\"ok\":false,\"contexts\":[$summary_json]}"
     fi
     [ -z "$warning" ] || say "WARNING: $warning" >&2
+    [ -n "$report" ] || show_pods >&2
     [ -n "$report" ] || fail "no agent responded in any of these contexts. etcd itself may still be serving clients"
 }

@@ -1,0 +1,38 @@
+"""`kubectl usher status` in a namespace with several StatefulSets. Its kubectl is a script."""
+import json
+
+import pytest
+from test_plugin_cli import CHECKOUT, User
+
+KUBECTL = r"""#!/bin/sh
+case " $* " in
+*' current-context '*) echo here ;;
+*' get pods '*) printf '%s/ usher etcd \n' cache/cache-0/Running/True etcd/etcd-0/Running/False etcd-b/etcd-b-0/Running/False new/new-0/Pending/False \
+    /etcd-errand/Running/True ;;
+*' get pod new-0 '*' wide '*) echo 'new-0 0/2 Init:ImagePullBackOff' ;;
+*' exec cache-0 '*json*) printf '{\n"cluster_id": "c1"\n}\n' ;;
+*' exec etcd-'*json*) echo '{"cluster_id": "e1"}' ;;
+*' exec cache-0 '*) echo 'quorum 1 may fail' ;;
+*' exec etcd-'*) echo 'quorum LOST' ;;
+esac
+"""
+
+
+@pytest.fixture
+def user(tmp_path):
+    user = User(tmp_path, CHECKOUT)
+    (tmp_path / "kubectl").write_text(KUBECTL)
+    return user
+
+
+def test_each_cluster_is_shown_once(user):
+    code, out, err = user.run("status")
+    assert (code, out.count("may fail"), out.count("LOST")) == (0, 1, 1)
+    assert "--set new" in err
+    result = json.loads(user.run("status -o json")[1])
+    assert (result["cluster_id"], result["other_clusters"]) == ("c1", [{"cluster_id": "e1"}])
+
+
+def test_pods_without_a_running_agent_are_listed_with_the_cause(user):
+    code, _, err = user.run("status --set new")
+    assert code == 1 and "ImagePullBackOff" in err and "describe pod new-0" in err
