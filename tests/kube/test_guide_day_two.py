@@ -6,6 +6,7 @@ import time
 
 import guides
 import pytest
+import yaml
 from bed.bed import etcd_binary, etcd_release
 from bed.releases import programs_of
 from counting_writer import CountingWriter
@@ -121,6 +122,23 @@ def test_a_plaintext_cluster_is_secured(cluster):
     for address in release.addresses():
         with pytest.raises((OSError, RuntimeError)):
             call(address, "/v3/maintenance/status")
+
+
+def test_a_default_install_is_taken_to_production(cluster):
+    walk, release = cluster.guide(TLS), cluster.release
+    cluster.type("helm install etcd charts/etcd")
+    members = release.wait_ready(3).ids()
+    values = yaml.safe_load(guides.Guide("docs/production.md").files["production.yaml"]) | {"separateNodes": "preferred"}
+    del values["usher"]["image"], values["snapshots"], values["restoreTest"], values["metrics"]  # these need a registry, a bucket and CRDs
+    (cluster.folder / "values.yaml").write_text(json.dumps(values))
+    assert cluster.shell("helm upgrade etcd charts/etcd -f values.yaml").returncode != 0
+    with cluster.writing("go to production"):
+        walk.run("Take a default install to production / Serve old and new clients")
+        cluster.use_generated_credentials()
+        walk.run("Take a default install to production / Require TLS and a login")
+    assert cluster.urls("peerURLs") == cluster.urls("clientURLs") == {"https"} and release.ids() == members
+    login = {"name": "shop", "password": cluster.secret("etcd-user-shop", "ETCDCTL_PASSWORD")}
+    assert client.post(release.address("etcd-0"), "/v3/auth/authenticate", login, 20)["token"]
 
 
 def test_the_ca_is_rotated(cluster):
