@@ -17,6 +17,7 @@ from test_disaster import KEY, s3_url  # noqa: F401
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
 GUIDE, LOCATION = "docs/disaster-recovery.md", "s3://backups/prod"
+VALUES = "charts/etcd/values-production.yaml,values.yaml"
 
 
 def etcdctl(release, *words):
@@ -80,7 +81,7 @@ def check_recovered(release, walk, lost, keys):
 def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
     env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
     env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
-    walk = guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": namespace, "CREDENTIALS": "s3.env", "VALUES": "values.yaml",
+    walk = guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": namespace, "CREDENTIALS": "s3.env", "VALUES": VALUES,
                                               "LOCATION": LOCATION})
     (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
     backups = {"to": LOCATION, "s3": {"endpoint": s3_url, "secretName": "etcd-backup"}}
@@ -131,7 +132,7 @@ def write_until_it_fails(release, acknowledged):
 def test_a_rehearsal_and_a_recovery_with_everything_that_we_recommend(town, namespace, s3_url, tmp_path):  # noqa: F811
     env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
     env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
-    words = {"CREDENTIALS": "s3.env", "VALUES": "values.yaml", "LOCATION": LOCATION, "KEY_FILE": "backup.key"}
+    words = {"CREDENTIALS": "s3.env", "VALUES": VALUES, "LOCATION": LOCATION, "KEY_FILE": "backup.key"}
     rehearsal = guides.Walk("docs/restore.md", tmp_path, env, {**words, "REHEARSAL": f"{namespace}-copy"})
     walk = guides.Walk("docs/disaster-recovery.md", tmp_path, env, {**words, "NAMESPACE": namespace})
     (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
