@@ -164,6 +164,20 @@ def test_a_data_directory_that_only_the_image_sets(tmp_path):
     assert "data directory  /data\n" in accepted(tmp_path, source, "--command=etcd --data-dir=/data")[2]
 
 
+@pytest.mark.parametrize("script, path", [
+    ("exec etcd --data-dir /data/${HOSTNAME}.etcd", "/data/$(POD_NAME).etcd"),
+    ('exec etcd --data-dir="/data/$ME/"', "/data/$(ME)"),
+    ("export ETCD_DATA_DIR=/data/$(hostname); exec etcd", "/data/$(POD_NAME)"),
+])
+def test_a_command_must_keep_the_data_directory(tmp_path, script, path):
+    source = Input().flags(data_dir=None, initial_cluster=None)
+    command = "--command=etcd " + " ".join(source.etcd["args"])
+    source.container(command=["sh", "-c"], args=[script])
+    assert "--checked=data-dir" in refusal(tmp_path, source, f"{command} --data-dir=/data/default.etcd")
+    assert "warning" not in accepted(tmp_path, source, f"{command} --data-dir={path}")[2]
+    assert "empty cluster" in accepted(tmp_path, source.container(args=["exec etcd --data-dir=$COMPUTED"]), f"{command} --data-dir={path}")[2]
+
+
 def test_data_on_a_host_path_gets_a_warning(tmp_path):
     source = Input().spec(volumes=[{"name": "disk", "hostPath": {"path": "/var/lib/etcd"}}])
     assert "hostPath" not in accepted(tmp_path, source)[2], "a claim of the same name replaces the volume"

@@ -18,6 +18,7 @@ DNS names, and uses nothing that `inject` adds. */}}
       "name" .name "namespace" .document.namespace "container" .etcd.name "hasReplicas" (not (kindIs "invalid" $statefulSet.replicas))
       "replicas" (int $statefulSet.replicas) "start" (int ($statefulSet.ordinals).start)
       "member" .agent.name "peerUrl" .agent.peerUrl "clientUrl" .ownClientUrl "etcdFlags" (join " " $flags)
+      "typedDataDir" (and .run.options.command .agent.dataDir)
       "warnings" (.warnings | default list) "losesData" (.losesData | default false)
       "enablesAuth" (eq (toString .agentEnv.USHER_ENABLE_AUTH) "true")
       "parts" (include "inject.helperParts" (list $spec $container) | b64enc)) }}

@@ -80,7 +80,10 @@ does not have those members yet, so the agent needs a permit to replace each one
         (print $advice ".") "If the image only runs `etcd`, pass") }}
   {{ end }}
   {{ if hasPrefix "-" $first }}{{ $_ := set . "program" "etcd" }}{{ end }}
-  {{ if .run.options.command }}{{ include "inject.refuseLostFlags" . }}{{ end }}
+  {{ if .run.options.command }}
+    {{ include "inject.refuseLostFlags" . }}
+    {{ range list "data" "wal" }}{{ include "inject.refuseMovedDirectory" (list $ .) }}{{ end }}
+  {{ end }}
   {{ if .settings.ETCD_CONFIG_FILE }}
     {{ include "inject.giveUp" (list . "etcd reads a configuration file, and then ignores the flags that the agent sets."
         "Move its settings to variables, or pass them as flags with --command='etcd ...'") }}
@@ -102,6 +105,31 @@ does not have those members yet, so the agent needs a permit to replace each one
   {{ if $lost }}
     {{ include "inject.refuseUnlessChecked" (list . "flags" "--command lacks these flags of the present command:" (print (join " " $lost) ".")
         "Add them. If etcd does not need them, pass") }}
+  {{ end }}
+{{ end }}
+
+{{/* (list SET data|wal). In another directory, etcd would find no data, and a single member would start an empty cluster. */}}
+{{ define "inject.refuseMovedDirectory" }}
+  {{ $set := first . }}
+  {{ $flag := print (last .) "-dir" }}
+  {{ $name := printf "ETCD_%s_DIR" (upper (last .)) }}
+  {{ $wanted := get $set.settings $name }}
+  {{ $known := merge (dict "HOSTNAME" "$(POD_NAME)" "hostname" "$(POD_NAME)") $set.variables }}
+  {{ $script := include "inject.scriptsOf" (list $set $set.pod $set.etcd) | replace "\"" "" | replace "'" "" | replace "\\\n" " " }}
+  {{ $prefix := printf "(%s|%s)[=: ] *" $flag $name }}
+  {{ $present := list }}
+  {{ with get $set.variables $name }}{{ $present = list (clean .) }}{{ end }}
+  {{ range regexFindAll (print $prefix "[/$][^\\s;]*") $script -1 }}
+    {{ $path := regexReplaceAll "\\$\\{?(\\w+)\\}?" (regexReplaceAll $prefix . "") "$$(${1})" }}
+    {{ $present = append $present (include "inject.expand" (list $known $path) | clean) | uniq }}
+  {{ end }}
+  {{ if or (not $wanted) (has (clean $wanted) $present) }}
+  {{ else if and $present (not (regexMatch "\\$\\(\\?|`" (join " " $present))) }}
+    {{ include "inject.refuseUnlessChecked" (list $set $flag "with --command, etcd's" (print "--" $flag) "is" (print $wanted ",") "but the chart uses"
+        (print (join " or " $present) ".") "etcd would not find its data. Correct the path. For a new cluster, pass") }}
+  {{ else if ne $set.run.options.output "check" }}
+    {{ include "inject.warn" (list $set "the input does not show that etcd uses" $wanted "now."
+        "With another path, a single member starts an empty cluster. --check looks for the data there") }}
   {{ end }}
 {{ end }}
 

@@ -97,12 +97,13 @@ that the input does not reveal becomes $(?NAME). */}}
 {{- end }}
 
 {{/* Also sets `words`, etcd's command line as written. It lacks the program if the image supplies that.
-`flagOf` has the position of each flag's value in `words`, and the text before the value. */}}
+`flagOf` has the position of each flag's value in `words`, and the text before the value. `variables` has the settings without the flags. */}}
 {{ define "inject.readFlags" }}
   {{ $set := . }}
   {{ $variables := deepCopy .settings }}
   {{ $words := concat (.etcd.command | default list) (.etcd.args | default list) | toStrings }}
   {{ $_ := set . "chartWords" $words }}
+  {{ $_ = set . "variables" $variables }}
   {{ with .run.options.command }}{{ $words = regexFindAll "\\S+" . -1 }}{{ end }}
   {{ $_ = set . "words" $words }}
   {{ $_ = set . "flagOf" dict }}
