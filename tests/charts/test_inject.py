@@ -91,7 +91,7 @@ def test_a_visible_job_of_bitnami_cannot_be_waived(tmp_path):
 
 
 def test_a_command_must_not_lose_or_repeat_a_setting(tmp_path):
-    done = inject(tmp_path, Input().env(ETCD_NAME="$(ME)").text(), "--command", COMMAND.replace(" --quota-backend-bytes=8589934592", ""))
+    done = inject(tmp_path, Input().env(ETCD_NAME="$(ME)", COPY="$(ETCD_NAME)").text(), "--command", COMMAND.replace(" --quota-backend-bytes=8589934592", ""))
     assert done.returncode == 3 and "present command: --quota-backend-bytes." in done.stderr and "--command has --name and" in done.stderr
 
 

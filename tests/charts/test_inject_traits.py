@@ -178,6 +178,13 @@ def test_a_command_must_keep_the_data_directory(tmp_path, script, path):
     assert "empty cluster" in accepted(tmp_path, source.container(args=["exec etcd --data-dir=$COMPUTED"]), f"{command} --data-dir={path}")[2]
 
 
+def test_a_flag_of_the_command_replaces_a_constant_name(tmp_path):
+    source = Input().flags(name=None, initial_cluster=None).env(ETCD_NAME="solo")
+    assert "--name=$(POD_NAME)" in refusal(tmp_path, source)
+    found, _, _ = accepted(tmp_path, source, "--command=etcd --name=$(POD_NAME) " + " ".join(source.etcd["args"]))
+    assert "ETCD_NAME" not in str(found["store"])
+
+
 def test_data_on_a_host_path_gets_a_warning(tmp_path):
     source = Input().spec(volumes=[{"name": "disk", "hostPath": {"path": "/var/lib/etcd"}}])
     assert "hostPath" not in accepted(tmp_path, source)[2], "a claim of the same name replaces the volume"

@@ -9,7 +9,9 @@
     {{ $_ := set $set.agent $key $value }}
     {{ if not (or $set.isUnreadable (regexMatch "\\$\\(POD_(NAME|INDEX)\\)" $value)) }}
       {{ include "inject.giveUp" (list $set "etcd's" (trimPrefix "ETCD" $name | lower | replace "_" "-" | print "-") "is" (ternary "not set," (quote $value) (empty $value))
-          "but must contain the pod's name. Configure the chart for a cluster, or pass etcd's command line with --command, where that name is $(POD_NAME)") }}
+          "but must contain the pod's name. Configure the chart for a cluster, or pass etcd's command line with --command. It needs"
+          (printf "--name=$(POD_NAME), and the host $(POD_NAME).%s" $set.document.object.spec.serviceName)
+          "in --initial-advertise-peer-urls and --advertise-client-urls") }}
     {{ end }}
   {{ end }}
   {{ $_ = set .agent "token" (include "inject.setting" (list . "ETCD_INITIAL_CLUSTER_TOKEN")) }}

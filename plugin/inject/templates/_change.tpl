@@ -54,6 +54,7 @@
     {{ if not (has .name ($.envNames | default list)) }}{{ $env = append $env . }}{{ end }}
   {{ end }}
   {{ include "inject.append" (list $place "env" $env) }}
+  {{ range .replacedVariables }}{{ include "inject.removeVariable" (list $ .) }}{{ end }}
   {{ range keys .corrected | sortAlpha }}
     {{ include (ternary "inject.changeFlag" "inject.changeVariable" (hasKey $.flagOf .)) (list $ .) }}
   {{ end }}
@@ -84,10 +85,17 @@
 {{ define "inject.changeVariable" }}
   {{ $set := first . }}
   {{ $name := last . }}
+  {{ include "inject.removeVariable" . }}
+  {{ include "inject.append" (list $set.etcdPlace "env" (list (dict "name" $name "value" (get $set.settings $name)))) }}
+{{ end }}
+
+{{/* (list SET NAME) */}}
+{{ define "inject.removeVariable" }}
+  {{ $set := first . }}
+  {{ $name := last . }}
   {{ range $index := until (len $set.etcd.env) | reverse }}
     {{ if eq (toString (index $set.etcd.env $index).name) $name }}{{ include "inject.removeItem" (list $set.etcdPlace "env" $index) }}{{ end }}
   {{ end }}
-  {{ include "inject.append" (list $set.etcdPlace "env" (list (dict "name" $name "value" (get $set.settings $name)))) }}
 {{ end }}
 
 {{/* The agent starts after the chart's init containers, which may prepare the volume. */}}

@@ -143,7 +143,8 @@ does not have those members yet, so the agent needs a permit to replace each one
   {{ $set := . }}
   {{ if and (.etcd.lifecycle).preStop (not .isPreStopRefused) }}
     {{ include "inject.refuseUnlessChecked" (list . "prestop" "etcd's container has a preStop hook, which the agent's hook would replace."
-        "If it removes the member, first remove it in a separate upgrade, because a terminating pod runs its old hook. Otherwise pass") }}
+        "A terminating pod still runs its old hook. If that removes the member in a restart, first delete the hook in a separate upgrade,"
+        "or with `kubectl edit`, and wait for the rollout. Then pass") }}
   {{ end }}
   {{ if (.etcd.lifecycle).postStart }}
     {{ $hook := dict "image" .etcd.image "lifecycle" (pick .etcd.lifecycle "postStart") "volumeMounts" .etcd.volumeMounts }}

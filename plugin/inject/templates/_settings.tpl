@@ -124,9 +124,22 @@ that the input does not reveal becomes $(?NAME). */}}
       {{ $_ := set $set.settings $name $text }}
       {{ $_ = set $set.flagOf $name (dict "index" $index "prefix" $flag) }}
       {{ if and $flag $set.run.options.command (get $variables $name) }}
-        {{ include "inject.refuse" (list $set "--command has" (trimSuffix "=" $flag) "and the container has the variable" $name "but etcd accepts only one. Omit the flag") }}
+        {{ include "inject.replaceVariable" (list $set $name (trimSuffix "=" $flag)) }}
       {{ end }}
     {{ end }}
+  {{ end }}
+{{ end }}
+
+{{/* (list SET NAME FLAG). etcd accepts a setting only once, so a flag of --command adds its variable to `replacedVariables`. */}}
+{{ define "inject.replaceVariable" }}
+  {{ $set := first . }}
+  {{ $name := index . 1 }}
+  {{ if or $set.etcd.envFrom (contains (printf "$(%s)" $name) (toJson (list $set.words $set.etcd.env $set.etcd.volumeMounts))) }}
+    {{ include "inject.refuse" (list $set "--command has" (last .) "and the container has the variable" $name
+        "but etcd accepts only one. Omit the flag, and set that variable in the chart") }}
+  {{ else }}
+    {{ include "inject.push" (list $set "replacedVariables" $name) }}
+    {{ include "inject.note" (list $set (last .) "of --command replaces the variable" $name) }}
   {{ end }}
 {{ end }}
 
