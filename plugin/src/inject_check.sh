@@ -146,7 +146,8 @@ is_about_migration() { # NAME
     esac
 }
 
-has_preflight_finding() { grep -q "^$1 " <<<"$findings"; } # NAME
+seen_in() { local rest=${1#*. Seen: }; say "${rest%. Next: *}"; } # TEXT of a finding
+has_preflight_finding() { grep -qE "^$1 " <<<"$findings"; } # PATTERN
 members_in() { awk -v name="$1" 'name == "" || $1 == name { print $3 }' <<<"$findings" | tr , '\n' | grep -vx -- - | sort -u; } # [FINDING]
 has_member() ( preflight_as "$1" && has_preflight_finding peer-url-taken ) # ORDINAL
 
@@ -156,6 +157,8 @@ check_members() { # FIRST-ORDINAL REPLICAS
     preflight_as "$next"
     while read -r name severity _ text; do
         [ "$name" != version-lacks-learners ] || severity=stop # only a migration supports such members
+        # Preflight's remedy for these is a removal, but the member may only be slow.
+        case $name in voter-spared | voter-away) severity=stop text="a voter is unhealthy or slow, and the rollout restarts the others. Seen: $(seen_in "$text"). Check again when all are healthy" ;; esac
         [ "$severity" = note ] || [ -z "$name" ] || is_about_migration "$name" || report_check "$severity" "$text ($name)"
     done <<<"$findings"
     unmatched=$(members_in '')
@@ -165,6 +168,7 @@ check_members() { # FIRST-ORDINAL REPLICAS
         return
     fi
     report_check ok "the agent can read the member list"
+    ! has_preflight_finding 'voter-(spared|away)' || return 0
     check_authentication "$1"
     if has_preflight_finding certificate-lacks-host; then
         report_check warn "a certificate lacks the name of the next pod, $to_set-$next. Issue one with more names before you scale up"
@@ -175,7 +179,7 @@ check_members() { # FIRST-ORDINAL REPLICAS
     for ((ordinal = $1; ordinal < next; ordinal++)); do
         preflight_as "$ordinal"
         id=$(members_in peer-url-taken)
-        [ -n "$id" ] || report_check stop "no member has the peer URL of $to_set-$ordinal, $(for_pod peerUrl "$ordinal"). Compare it with \`etcdctl member list\`"
+        [ -n "$id" ] || report_check stop "found no member with the peer URL of $to_set-$ordinal, $(for_pod peerUrl "$ordinal"). Compare it with \`etcdctl member list\`"
         unmatched=$(grep -vxF "$id" <<<"$unmatched") text="$text${text:+, }$to_set-$ordinal is ${id:-missing}"
     done
     [ -z "$unmatched" ] || report_check stop "these members belong to no pod: $(paste -sd' ' - <<<"$unmatched")." \

@@ -142,7 +142,7 @@ def test_check_names_what_would_stall_the_rollout(user_of):
     assert code == 3 and "(login-refused)" in said and not (walk.folder / "before.db").exists()
     code, said = check("sed 's/replicas: 3/replicas: 1/; s/local:2380$/local:2390/'")
     assert code == 3 and "the manifests have 1 replicas, but the StatefulSet has 3" in said
-    assert "no member has the peer URL of db-etcd-2" in said and f"{int(members['db-etcd-2']):x}" in said.split("belong to no pod")[1]
+    assert "no member with the peer URL of db-etcd-2" in said and f"{int(members['db-etcd-2']):x}" in said.split("belong to no pod")[1]
     assert members_of(release) == members
     release.lab.wait(lambda: len(release.lab.items("pods", release.namespace)) == 3, "the temporary pod is deleted")
 
