@@ -172,10 +172,11 @@ def test_a_data_directory_that_only_the_image_sets(tmp_path):
 def test_a_command_must_keep_the_data_directory(tmp_path, script, path):
     source = Input().flags(data_dir=None, initial_cluster=None)
     command = "--command=etcd " + " ".join(source.etcd["args"])
-    source.container(command=["sh", "-c"], args=[script])
+    source.container(command=["sh", "-c"], args=[f"{script} --initial-advertise-peer-urls=x"])
     assert "--checked=data-dir" in refusal(tmp_path, source, f"{command} --data-dir=/data/default.etcd")
     assert "warning" not in accepted(tmp_path, source, f"{command} --data-dir={path}")[2]
-    assert "empty cluster" in accepted(tmp_path, source.container(args=["exec etcd --data-dir=$COMPUTED"]), f"{command} --data-dir={path}")[2]
+    source.container(args=["exec etcd --data-dir=$COMPUTED --initial-advertise-peer-urls=x"])
+    assert "empty cluster" in accepted(tmp_path, source, f"{command} --data-dir={path}")[2]
 
 
 def test_a_flag_of_the_command_replaces_a_constant_name(tmp_path):
