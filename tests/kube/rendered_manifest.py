@@ -5,7 +5,7 @@ from pathlib import PurePosixPath
 import yaml
 from certificates import Authority
 from production import client_context
-from release import client
+from release import Release, client
 
 NAMESPACE = "inject-namespace"  # render with this one
 IMAGE = "quay.io/coreos/etcd:v3.6.18"
@@ -17,10 +17,39 @@ def runs_etcd(container):
     return "etcd" in container["image"]
 
 
+class ManifestRelease(Release):
+    """The test's client uses etcd's JSON gateway, which --listen-client-http-urls moves to another port."""
+
+    def __init__(self, lab, namespace, manifest):
+        super().__init__(lab, namespace, manifest.name)
+        self.selector, self.port = manifest.selector, manifest.gateway_port()
+
+    def _gateway(self, address):
+        return f"{address.rsplit(':', 1)[0]}:{self.port}"
+
+    def address(self, pod):
+        return self._gateway(super().address(pod))
+
+    def addresses(self):
+        return [self._gateway(address) for address in super().addresses()]
+
+    def wait_serving(self, others=()):
+        addresses = [address for release in (self, *others) for address in release.addresses()]
+        self.lab.wait(lambda: all(map(responds, addresses)), f"all of {addresses} respond", 120)
+        return addresses
+
+
+def responds(address):
+    try:
+        return bool(client.call(address, "/v3/maintenance/status"))
+    except (OSError, RuntimeError):
+        return False
+
+
 class Manifest:
     """Other workloads are left out, because the lab lacks their images."""
 
-    def __init__(self, text, namespace):
+    def __init__(self, text, namespace, keeps_image=False):
         found = [item for item in yaml.safe_load_all(text.replace(NAMESPACE, namespace)) if item]
         self.statefulset = next(item for item in found if item["kind"] == "StatefulSet" and any(map(runs_etcd, item["spec"]["template"]["spec"]["containers"])))
         self.objects = [item for item in found if self._is_needed(item)] + [self.statefulset]
@@ -30,6 +59,8 @@ class Manifest:
         self.selector = ",".join(f"{key}={value}" for key, value in self.spec["selector"]["matchLabels"].items()) + ",statefulset.kubernetes.io/pod-name"
         self.is_persistent = bool(self.spec.get("volumeClaimTemplates"))
         assert not any("hostPath" in volume for volume in self.pod.get("volumes") or []), "a hostPath would write to this machine: render with claims"
+        if not keeps_image:
+            self._replace_image()
         self._fit_one_node()
 
     def _is_needed(self, item):
@@ -37,9 +68,12 @@ class Manifest:
             return item["metadata"]["name"] in str(self.statefulset)
         return item["kind"] in ("Service", "NetworkPolicy")
 
-    def _fit_one_node(self):
+    def _replace_image(self):
         has_script = PurePosixPath((self.etcd.get("command") or ["etcd"])[0]).name == "sh"
-        self.etcd.update(image=SHELL_IMAGE if has_script else IMAGE, imagePullPolicy="IfNotPresent", resources={})
+        self.etcd["image"] = SHELL_IMAGE if has_script else IMAGE
+
+    def _fit_one_node(self):
+        self.etcd.update(imagePullPolicy="IfNotPresent", resources={})
         for field in ("affinity", "nodeSelector", "topologySpreadConstraints", "priorityClassName"):
             self.pod.pop(field, None)
         for claim in self.spec.get("volumeClaimTemplates") or []:
@@ -51,6 +85,12 @@ class Manifest:
     def _settings(self):
         variables = [f"{entry['name']}={entry.get('value')}" for entry in self.etcd.get("env") or []]
         return " ".join([*(self.etcd.get("command") or []), *(self.etcd.get("args") or []), *variables])
+
+    def gateway_port(self):
+        for setting in ("listen.client.http.urls", "listen.client.urls"):
+            if found := re.search(rf"(?i){setting}[= ][^\s,]*:(\d+)", self._settings()):
+                return int(found[1])
+        return 2379
 
     def _tls_files_in(self, volume):
         """Key of the Secret -> the file of an Authority that etcd expects there."""

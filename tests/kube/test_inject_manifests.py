@@ -1,15 +1,16 @@
-"""Judges `kubectl usher inject` by running its output, for any rendered manifest with three replicas and the client port 2379.
+"""Judges `kubectl usher inject` by running its output, for any rendered manifest with one or three replicas.
 
 USHER_MANIFESTS names a directory with more manifests: NAME.yaml, rendered for the namespace `inject-namespace`. NAME.flags may have flags
-for `inject`, one on each line."""
+for `inject`, one on each line. If the chart's scripts need more than etcd and a shell, NAME.tar has the pod's images, as `docker save` writes them."""
 import os
+import re
 import subprocess
 from pathlib import Path
 
 import guides
 import pytest
-from release import ROOT, Release, assert_no_outage, assert_writes_continue, probe
-from rendered_manifest import NAMESPACE, Manifest
+from release import ROOT, assert_no_outage, assert_writes_continue, call, probe
+from rendered_manifest import NAMESPACE, Manifest, ManifestRelease
 from test_guide_inject import assert_agent_is_gone, members_of, pods_with_agent
 
 pytestmark = pytest.mark.slow
@@ -19,12 +20,14 @@ MANIFESTS = {path.stem: path for folder in FOLDERS for path in sorted(Path(folde
 
 class Installation:
     def __init__(self, lab, namespace, folder, path):
-        self.manifest = Manifest(path.read_text(), namespace)
+        images = path.with_suffix(".tar")
+        if images.exists():
+            lab.load_image(images.resolve())
+        self.manifest = Manifest(path.read_text(), namespace, keeps_image=images.exists())
         flags = path.with_suffix(".flags")
         self.flags = flags.read_text().replace(NAMESPACE, namespace).splitlines() if flags.exists() else []
         self.env = {**os.environ, **guides.kubeconfig(folder / "kubeconfig", namespace, lab=lab)}
-        self.release = Release(lab, namespace, self.manifest.name)
-        self.release.selector = self.manifest.selector
+        self.release = ManifestRelease(lab, namespace, self.manifest)
         self.manifest.create_certificates(self.release, folder)
 
     def usher(self, *words, text="", code=0):
@@ -43,8 +46,16 @@ class Installation:
         """Returns the members."""
         self.apply(self.manifest.text())
         self.release.wait_ready(self.manifest.spec["replicas"])
-        self.release.lab.wait(lambda: members_of(self.release).keys() == self.release.pods().keys(), "a cluster without an agent")
+        self.release.lab.wait(lambda: len(list(filter(None, members_of(self.release)))) == len(self.release.pods()), "a cluster without an agent")
         return members_of(self.release)
+
+    def register_peer_url(self):
+        """Follows the check's advice for a single member with etcd's default peer URL."""
+        advice = self.inject("--check", code=3)
+        assert "etcdctl member update" in advice
+        url = re.search(r"https?://\S+:\d+", advice[advice.index("peer URL"):])[0]
+        (member,) = self.release.members()
+        call(self.release.addresses()[0], "/v3/cluster/member/update", {"ID": member["ID"], "peerURLs": [url]})
 
     def approve_replacement(self, pod):
         def is_waiting():
@@ -70,7 +81,9 @@ def test_add_restart_scale_and_remove(town, namespace, tmp_path, name):
     installation = Installation(town, namespace, tmp_path, MANIFESTS[name])
     release, is_persistent = installation.release, installation.manifest.is_persistent
     members = installation.install()
-    urls = peer_urls(release)
+    if len(members) == 1 and f"//{release.name}-0" not in str(peer_urls(release)):
+        installation.register_peer_url()
+    size, urls = len(members), peer_urls(release)
     writer = release.write(pause=0.1)
     if not is_persistent:
         assert "--checked=ephemeral-data" in installation.inject("--check", code=3)
@@ -81,20 +94,21 @@ def test_add_restart_scale_and_remove(town, namespace, tmp_path, name):
     if not is_persistent:
         for pod in sorted(members, reverse=True):
             installation.approve_replacement(pod)
-    release.wait_rolled().check(3)
-    assert len(pods_with_agent(release)) == 3
-    release.roll().check(3)
+    release.wait_rolled().check(size)
+    assert len(pods_with_agent(release)) == size
+    release.roll().check(size)
     release.scale(5).check(5)
-    release.scale(3).check(3)
+    release.scale(size).check(size)
     assert peer_urls(release) == urls
     assert_writes_continue(writer, 10)
-    assert_no_outage(writer)
+    if size > 1:  # a single member is unavailable while it restarts
+        assert_no_outage(writer)
 
     if is_persistent:
         installation.remove_agent()
         assert_agent_is_gone(release, members, writer)
     else:  # such a chart does not survive a rollout without the agent
-        release.check(3, writer)
+        release.check(size, writer)
 
 
 def test_the_check_runs_with_a_member_on_every_node(town, namespace, tmp_path):
