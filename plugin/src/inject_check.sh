@@ -41,6 +41,7 @@ check_set() {
     [ "$(set_field losesData)" != true ] || report_check stop "the rollout replaces every member. To accept that, pass --checked=ephemeral-data"
     check_kubernetes_version
     check_running_hooks
+    check_old_record
     check_data_directory "$(set_field start)"
     if [ "$(set_field hasReplicas)" = true ] && [ "$(set_field replicas)" != "$replicas" ]; then
         report_check stop "the manifests have $(set_field replicas) replicas, but the StatefulSet has $replicas. Set the same number in your values"
@@ -76,6 +77,17 @@ check_running_hooks() {
         fail "cannot list the pods in $(namespace_text). $state"
     hooks=$(awk -v set="$to_set" '$1 == set && /prestop\.sh|member[ ",]+remove/ { print $2 }' <<<"$hooks" | paste -sd' ' -)
     [ -z "$hooks" ] || report_check stop "a preStop hook would remove the member of: $hooks. Remove the hook in a separate upgrade, and wait for the rollout"
+}
+
+# A static bootstrap gives the same IDs every time, so the agent would apply an earlier installation's record to this cluster.
+check_old_record() {
+    local found
+    found=$(kubectl_target get configmap "$to_set-usher" --ignore-not-found -o 'jsonpath={.data}') || fail "cannot read the ConfigMap $to_set-usher. $state"
+    [ -n "$found" ] || return 0
+    found=$(usher_pods) || fail "cannot list the pods in $(namespace_text). $state"
+    grep -q "^$to_set " <<<"$found" ||
+        report_check stop "an earlier agent has left its set record, which may list this cluster as replaced." \
+            "Delete it: $(printed_kubectl target delete configmap "$to_set-usher")"
 }
 
 # A chart that needs --command usually starts etcd with a shell, so its image has one.

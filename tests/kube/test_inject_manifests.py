@@ -10,7 +10,7 @@ from pathlib import Path
 import guides
 import pytest
 from release import ROOT, assert_no_outage, assert_writes_continue, call, probe
-from rendered_manifest import NAMESPACE, Manifest, ManifestRelease
+from rendered_manifest import NAMESPACE, SHELL_IMAGE, Manifest, ManifestRelease
 from test_guide_inject import assert_agent_is_gone, members_of, pods_with_agent
 
 pytestmark = pytest.mark.slow
@@ -120,3 +120,18 @@ def test_the_check_runs_with_a_member_on_every_node(town, namespace, tmp_path):
     manifest.pod["affinity"] = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
     installation.install()
     assert "The agent can be added" in installation.inject("--check")
+
+
+def test_the_check_stops_for_another_data_directory_and_for_an_old_set_record(town, namespace, tmp_path):
+    installation = Installation(town, namespace, tmp_path, MANIFESTS["bare-names"])
+    manifest, kubectl = installation.manifest, installation.release.kubectl
+    manifest.spec["replicas"] = 1
+    command = " ".join(word.split(",")[0] for word in manifest.etcd["command"])
+    manifest.etcd.update(image=SHELL_IMAGE, command=["sh", "-c", "DIR=/data/etcd; exec " + command.replace("/data/etcd", "$DIR")])
+    installation.flags.append("--run-as-user=0")
+    installation.install()
+    kubectl("create", "configmap", "kv-usher", "--from-literal=cluster-id=c1")
+    said = installation.inject("--check", "--command", command.replace("/data/etcd", "/data/other"), code=3)
+    assert "no data of etcd in /data/other" in said and "delete configmap kv-usher" in said
+    kubectl("delete", "configmap", "kv-usher")
+    assert "has etcd's data in /data/etcd" in installation.inject("--check", "--command", command)
