@@ -72,11 +72,13 @@ check_kubernetes_version() {
 
 # The manifests may have lost a hook that the running pods still have.
 check_running_hooks() {
-    local hooks
+    local hooks patch
+    patch=$(printf '{"spec":{"template":{"spec":{"containers":[{"name":%s,"lifecycle":{"preStop":null}}]}}}}' "$(json_string "$(set_field container)")")
     hooks=$(kubectl_target get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name} {.metadata.name} {.spec.containers[*].lifecycle.preStop}{"\n"}{end}') ||
         fail "cannot list the pods in $(namespace_text). $state"
     hooks=$(awk -v set="$to_set" '$1 == set && /prestop\.sh|member[ ",]+remove/ { print $2 }' <<<"$hooks" | paste -sd' ' -)
-    [ -z "$hooks" ] || report_check stop "a preStop hook would remove the member of: $hooks. Remove the hook in a separate upgrade, and wait for the rollout"
+    [ -z "$hooks" ] || report_check stop "a preStop hook may remove the member of: $hooks. Delete the hook in a separate upgrade, and wait for the rollout." \
+        "If the chart has no value for that, run: $(printed_kubectl target patch statefulset "$to_set" -p "$(shell_words "$patch")")"
 }
 
 # A static bootstrap gives the same IDs every time, so the agent would apply an earlier installation's record to this cluster.
@@ -153,7 +155,7 @@ preflight_as() { # ORDINAL
 is_about_migration() { # NAME
     case $1 in
         peer-url-taken | client-url-taken | own-url-* | peer-port-silent | would-replace | other-chart | init-waits | certificate-lacks-host | way-back-not-checked) ;;
-        disk-slow | fsync-* | volume-* | quota-* | timing-* | flags-differ | version-one-way | log-may-be-too-old) ;;
+        disk-slow | fsync-* | volume-* | quota-* | timing-* | flags-differ | cluster-unproven | version-one-way | log-may-be-too-old) ;;
         *) return 1 ;;
     esac
 }
@@ -196,7 +198,7 @@ check_members() { # FIRST-ORDINAL REPLICAS
     done
     [ -z "$unmatched" ] || report_check stop "these members belong to no pod: $(paste -sd' ' - <<<"$unmatched")." \
         "They may be running under other peer URLs. Make the manifests' peer URL and replica count match \`etcdctl member list\`." \
-        "If a member is listed at localhost, register its pod's peer URL with \`etcdctl member update\`"
+        "If a member is listed at localhost or at its pod's IP address, run \`etcdctl member update ID --peer-urls=URL\` with that pod's URL above"
     [ -n "$unmatched" ] || [[ $text == *missing* ]] || report_check ok "each pod has a member: $text"
 }
 

@@ -174,7 +174,7 @@ does not have those members yet, so the agent needs a permit to replace each one
     {{ with and $verb (print "member " $verb) | default (regexFind "--force-new-cluster|\\bsnapshot restore\\b|\\betcdbrctl server\\b" $text) }}
       {{ include "inject.refuseUnlessChecked" (list $set $what $what "runs" (quote .)
           "but only the agent may change the membership. Disable it. If the chart depends on it,"
-          "restore a snapshot into the chart charts/etcd instead (docs/restore.md). If it does not act on this cluster, pass") }}
+          "stop the clients, run `etcdctl snapshot save`, and restore that file into charts/etcd instead (docs/restore.md). If it does not act on this cluster, pass") }}
     {{ end }}
     {{ if regexMatch "\\bauth\\s+enable\\b" $text }}{{ $_ := set $set "authEnabledBy" $what }}{{ end }}
   {{ end }}
