@@ -321,7 +321,7 @@ const struct command command_table[] = {
                  "# Take a snapshot every six hours, and defragment at night\n"
                  "etcd-usher sidecar --snapshot-every=6h --snapshot-to=s3://backups/prod --defrag-at=02:00-05:00",
      .settings = SETTINGS_FOR_SIDECAR,
-     .flags = "with-init listen enable-auth users-file"},
+     .flags = "with-init check-settings listen enable-auth users-file"},
     {.name = "install",
      .run = command_install,
      .group = internal,

@@ -57,6 +57,7 @@ static const struct flag_help {
     {"rotate", "ca-trust | ca-sign | ca-finish | password: one step of replacing the CA or the generated password"},
     {"rotate-user", "generate a new password for this one of --users"},
     {"statefulset", "for --rotate: the StatefulSet whose pods mount the Secrets"},
+    {"check-settings", "only validate the flags and variables, and exit"},
     {"with-init", "also do the work of `init`, for a native sidecar container"},
     {"enable-auth", "whenever etcd's authentication is disabled, create --user and enable it"},
     {"users-file", "JSON file with the application users to keep in etcd (docs/applications.md)"},

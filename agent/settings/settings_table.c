@@ -403,6 +403,7 @@ const struct setting settings_table[] = {
     {"transformer", {NULL}, TEXT(transformer), NULL, "PROGRAM", FOR_IMPORT},
     {"writers-moved", {NULL}, SWITCH(writers_moved), "false", NULL, FOR_IMPORT},
     {"render-config", {NULL}, SWITCH(render_config), "false", NULL, FOR_AGENT},
+    {"check-settings", {NULL}, SWITCH(only_checks_settings), "false", NULL, FOR_SIDECAR},
     {"with-init", {NULL}, SWITCH(with_init), "false", NULL, FOR_SIDECAR},
     {"pod-name",
      {"POD_NAME"},

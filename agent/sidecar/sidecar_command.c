@@ -134,10 +134,13 @@ static void stop(struct parts *parts)
 
 static enum usher_exit run(const struct settings *settings, const char *name)
 {
-    struct parts *parts = calloc(1, sizeof *parts);
+    struct parts *parts;
     struct usher_error err = {0};
     enum usher_exit result;
 
+    if (settings->only_checks_settings)
+        return USHER_EXIT_DONE;
+    parts = calloc(1, sizeof *parts);
     if (parts == NULL)
         return command_out_of_memory(name);
     parts->settings = settings;

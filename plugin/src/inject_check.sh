@@ -46,7 +46,10 @@ check_set() {
     if [ "$(set_field hasReplicas)" = true ] && [ "$(set_field replicas)" != "$replicas" ]; then
         report_check stop "the manifests have $(set_field replicas) replicas, but the StatefulSet has $replicas. Set the same number in your values"
     fi
+    check_claims
     start_check_pod
+    check_settings
+    check_location "$(set_field start)"
     check_members "$(set_field start)" "$replicas"
     [ -z "$snapshot_file" ] || [ "$check_status" -ne 0 ] || download_snapshot "$snapshot_file"
     delete_helper_pod

@@ -11,6 +11,7 @@ import guides
 import pytest
 from release import ROOT, assert_no_outage, assert_writes_continue, call, probe
 from rendered_manifest import NAMESPACE, SHELL_IMAGE, Manifest, ManifestRelease
+from test_disaster import KEY, s3_url  # noqa: F401
 from test_guide_inject import assert_agent_is_gone, members_of, pods_with_agent
 
 pytestmark = pytest.mark.slow
@@ -135,3 +136,24 @@ def test_the_check_stops_for_another_data_directory_and_for_an_old_set_record(to
     assert "no data of etcd in /data/other" in said and "delete configmap kv-usher" in said
     kubectl("delete", "configmap", "kv-usher")
     assert "has etcd's data in /data/etcd" in installation.inject("--check", "--command", command)
+
+
+def test_the_check_stops_for_backup_settings_that_would_do_harm(town, namespace, tmp_path, s3_url):  # noqa: F811
+    installation = Installation(town, namespace, tmp_path, MANIFESTS["bare-names"])
+    manifest, release = installation.manifest, installation.release
+    manifest.spec["replicas"] = 1
+    manifest.etcd["command"] = [word.split(",")[0] for word in manifest.etcd["command"]]
+    installation.install()
+    release.kubectl("create", "secret", "generic", "s3", f"--from-literal=AWS_ACCESS_KEY_ID={KEY[0]}", f"--from-literal=AWS_SECRET_ACCESS_KEY={KEY[1]}")
+    installation.flags += ["--s3-secret=s3", f"--env=USHER_S3_ENDPOINT={s3_url}", "--env=USHER_SNAPSHOT_EVERY=6h"]
+    own, used = (f"--env=USHER_SNAPSHOT_TO=s3://backups/{name}" for name in ("own", "used"))
+    said = installation.inject("--check", own, "--env=USHER_SNAPSHOT_CHANGES=often", "--mount=pvc/missing:/backups", code=3)
+    assert "--snapshot-changes" in said and "the claim missing" in said and "has no backups yet" in said
+
+    installation.apply(installation.inject(own))
+    release.wait_rolled().check(1)
+    for name in "own", "used":
+        installation.usher("snapshot", "save", f"s3://backups/{name}")
+    installation.inject("--check", own)
+    assert "--checked=location" in installation.inject("--check", used, code=3)
+    installation.inject("--check", used, "--checked=location")

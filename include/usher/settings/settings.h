@@ -129,6 +129,7 @@ struct settings {
     int64_t timeout_ms;             /* --timeout; 0 = none */
     bool render_config;             /* init --render-config */
     bool with_init;                 /* sidecar --with-init */
+    bool only_checks_settings;      /* sidecar --check-settings */
     bool wants_to_lead;             /* --leader-side=ours */
     bool wants_fast_leader;         /* --leader-disk=fast */
     size_t leader_preference_count;

@@ -13,12 +13,15 @@ DNS names, and uses nothing that `inject` adds. */}}
   {{ range $flag := list "cert-file" "key-file" "trusted-ca-file" "peer-cert-file" "peer-key-file" "peer-trusted-ca-file" }}
     {{ with get $.settings (print "ETCD_" (upper $flag | replace "-" "_")) }}{{ $flags = append $flags (printf "--%s=%s" $flag .) }}{{ end }}
   {{ end }}
+  {{ $claims := list }}
+  {{ range .agentVolumes }}{{ with .persistentVolumeClaim }}{{ $claims = append $claims .claimName }}{{ end }}{{ end }}
   {{ $statefulSet := .document.object.spec }}
   {{ $_ := set . "check" (dict
       "name" .name "namespace" .document.namespace "container" .etcd.name "hasReplicas" (not (kindIs "invalid" $statefulSet.replicas))
       "replicas" (int $statefulSet.replicas) "start" (int ($statefulSet.ordinals).start)
       "member" .agent.name "peerUrl" .agent.peerUrl "clientUrl" .ownClientUrl "etcdFlags" (join " " $flags)
       "typedDataDir" (and .run.options.command .agent.dataDir)
+      "claims" (join " " $claims) "location" (get .agentEnv "USHER_SNAPSHOT_TO")
       "warnings" (.warnings | default list) "losesData" (.losesData | default false)
       "enablesAuth" (eq (toString .agentEnv.USHER_ENABLE_AUTH) "true")
       "parts" (include "inject.helperParts" (list $spec $container) | b64enc)) }}
