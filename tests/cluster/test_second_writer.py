@@ -13,7 +13,7 @@ from bed.process import wait_until
 from bed.releases import programs_of
 from bed.restore import COMPLETE, Cluster, deploy_fixture, put  # noqa: F401
 from history_workload import b64, restored
-from s3_server import KEY, WRITER
+from s3_server import KEY, WRITER, Refusal
 from test_backup_histories import next_second, write
 from test_continuous_backup import LOCATION, await_backup, s3, shipper_pid  # noqa: F401
 
@@ -317,3 +317,16 @@ def test_the_fetch_for_a_permit_does_not_take_a_rehearsals_data(bed, deploy):
     assert refused.returncode == 1 and "--from-cluster" in refused.stderr
     write_and_save(production, production, "later")
     assert json.loads(fetch().stdout)["cluster"] == own
+
+
+@pytest.mark.one_version
+def test_a_marker_that_failed_is_written_after_the_snapshot(bed, deploy, s3):  # noqa: F811
+    site = deploy(bed.set(1), api_address=bed.address(201), env=s3.env(KEY)).start()
+    site.location = LOCATION
+    write_and_save(site, site, "customer")
+    assert site.kubectl.usher("restore", "--from", LOCATION, "--yes").outcome == COMPLETE
+    cluster = Cluster.of(site.pods[0]).id
+    s3.faults.append(("PUT .*/lineage/", Refusal(403, "AccessDenied", "not now")))
+    saved = site.exec(site.pods[0], "snapshot", LOCATION, "--output=json")
+    assert b"cannot record" in saved.stderr and f"{cluster}.db" in saved.stdout.decode(), saved
+    assert [name for name in s3.objects["backups"] if "/lineage/" in name and cluster in name]

@@ -149,7 +149,7 @@ static bool read_member(struct copy *copy, struct deadline by, struct usher_erro
         cluster_view_find_endpoint(&admin->usher.view, admin->facts.cluster, copy->decision.target);
     const struct snapshot_sink sink = {&copy->target, snapshot_target_take};
     const char *address;
-    bool is_done;
+    bool has_marker, is_done;
 
     if (endpoint == NULL)
         return usher_error_set(err, "the member no longer responds");
@@ -157,7 +157,7 @@ static bool read_member(struct copy *copy, struct deadline by, struct usher_erro
         copy->outcome = REASON_STORE_FOREIGN;
         return false;
     }
-    snapshot_record_origin(copy->admin, &copy->target, endpoint->cluster, by);
+    has_marker = snapshot_record_origin(copy->admin, &copy->target, endpoint->cluster, by);
     address = endpoint->address;
     name_snapshot(copy, endpoint->revision, endpoint->cluster, by);
     do {
@@ -166,6 +166,8 @@ static bool read_member(struct copy *copy, struct deadline by, struct usher_erro
                   accepts_alarm(copy, read_alarm(admin, address), err) && snapshot_target_commit(&copy->target, err);
     } while (!is_done && (snapshot_target_rename(&copy->target) || snapshot_make_room(copy->admin, &copy->target)));
     snapshot_target_clear_progress(&copy->target);
+    if (is_done && !has_marker)
+        (void)snapshot_record_origin(copy->admin, &copy->target, endpoint->cluster, by);
     if (is_done)
         copy->has_v2_keys = world->maintenance.has_v2_keys(world->self, &address, 1, deadline_in_ms(REQUEST_MS));
     return is_done;
@@ -198,7 +200,7 @@ static bool read_volume(struct copy *copy, struct deadline by, struct usher_erro
     struct usher_error problem = {.text = ""};
     struct database_facts past;
     struct wal_facts wal;
-    bool is_done;
+    bool has_marker, is_done;
 
     wal_header_read(settings->data_dir, settings->wal_dir, &wal, &problem);
     if (wal.state != WAL_IDS && !(wal.state == WAL_REMAINS && may_copy_without_wal(copy)))
@@ -208,7 +210,7 @@ static bool read_volume(struct copy *copy, struct deadline by, struct usher_erro
         return false;
     copy->decision = admin_decided_for(ADMIN_READ, REASON_SNAPSHOT_NO_QUORUM, wal.member);
     copy->request.from = wal.member;
-    snapshot_record_origin(copy->admin, &copy->target, wal.cluster, by);
+    has_marker = snapshot_record_origin(copy->admin, &copy->target, wal.cluster, by);
     data_read_facts(settings->data_dir, &past);
     name_snapshot(copy, data_newest_revision(settings->data_dir), wal.cluster, by);
     do
@@ -217,6 +219,8 @@ static bool read_volume(struct copy *copy, struct deadline by, struct usher_erro
                   snapshot_target_commit(&copy->target, err);
     while (!is_done && snapshot_target_rename(&copy->target));
     snapshot_target_clear_progress(&copy->target);
+    if (is_done && !has_marker)
+        (void)snapshot_record_origin(copy->admin, &copy->target, wal.cluster, by);
     return is_done;
 }
 

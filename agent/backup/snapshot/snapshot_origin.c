@@ -23,7 +23,7 @@ static bool mark_predecessors(const struct set_record *record, struct store *sto
     return true;
 }
 
-void snapshot_record_origin(const struct admin_command *admin, const struct snapshot_target *target,
+bool snapshot_record_origin(const struct admin_command *admin, const struct snapshot_target *target,
                             struct cluster_id cluster, struct deadline by)
 {
     const struct store_limits limits = snapshot_limits(admin, deadline_earlier(by, deadline_in_ms(WRITE_MS)));
@@ -34,15 +34,17 @@ void snapshot_record_origin(const struct admin_command *admin, const struct snap
     struct cluster_origin saved;
 
     if (!snapshot_target_is_series(target) || !cluster_id_is_known(cluster))
-        return;
+        return true;
     if (saved_origin_read(admin->settings->data_dir, cluster, &saved, &why))
         (void)cluster_origin_merge(&marker.origin, &saved);
     else
         admin_print(admin, "warning: %s", why.text);
     if (!cluster_origin_is_known(&marker.origin))
-        return;
-    if (!store_write_marker(target->store, &marker, &limits, &why) ||
-        !mark_predecessors(&admin->usher.record, target->store, &marker, &limits, &why))
-        admin_print(admin, "warning: cannot record in the backup location which cluster this one was restored from: %s",
-                    why.text);
+        return true;
+    if (store_write_marker(target->store, &marker, &limits, &why) &&
+        mark_predecessors(&admin->usher.record, target->store, &marker, &limits, &why))
+        return true;
+    admin_print(admin, "warning: cannot record in the backup location which cluster this one was restored from: %s",
+                why.text);
+    return false;
 }

@@ -74,13 +74,15 @@ bool store_write_marker(struct store *store, const struct lineage_marker *marker
                         struct usher_error *err)
 {
     const struct s3_write_mode mode = store->s3 != NULL ? store->s3->mode : (struct s3_write_mode){0};
-    char name[MARKER_NAME_BYTES];
+    char name[MARKER_NAME_BYTES], written[sizeof store->written];
     bool is_written;
 
+    memcpy(written, store->written, sizeof written);
     marker_name_write(marker, name);
     text_append(name, sizeof name, "", "%s", store_object_suffix(store));
     is_written = store_object_write(store, LINEAGE_FOLDER, name, -1, 0, limits, err);
-    store_location_format(&store->location, store->written);
+    /* store_written() still names the snapshot that the marker accompanies. */
+    memcpy(store->written, written, sizeof written);
     if (store->s3 != NULL)
         store->s3->mode = mode;
     return is_written;
