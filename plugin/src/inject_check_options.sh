@@ -25,11 +25,11 @@ check_location() { # ORDINAL
     [[ -n $location && "$checked_items " != *" location "* ]] || return 0
     [ "$(of_usher 'env[?(@.name=="USHER_SNAPSHOT_TO")].value')" != "$(set_field location)" ] || return 0
     progress "listing $location"
-    listing=$(within_seconds 60 usher snapshot "$location" --list --output=json 2>/dev/null)
+    listing=$(within_seconds 60 usher snapshot "$location" --list --output=json 2>"$scratch/listing")
     case $(json_field "$listing" ok)/$(json_field "$listing" 'snapshots.#') in
         true/ | true/0) report_check ok "$location has no backups yet" ;;
         true/*) report_check stop "$location already has backups. A copy or an earlier installation can have this cluster's ID, and a restore would take its data." \
             "Use an empty location. If the backups are this cluster's own, pass --checked=location" ;;
-        *) report_check warn "not checked: whether another cluster uses $location. $(json_field "$listing" message)" ;;
+        *) report_check warn "not checked: whether another cluster uses $location. $(head -n 1 "$scratch/listing")" ;;
     esac
 }
