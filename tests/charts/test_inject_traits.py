@@ -179,6 +179,20 @@ def test_a_command_must_keep_the_data_directory(tmp_path, script, path):
     assert "empty cluster" in accepted(tmp_path, source, f"{command} --data-dir={path}")[2]
 
 
+@pytest.mark.parametrize("words, text", [
+    ("sh /files/start", "etcdctl --debug version\n# etcd --old\nexec etcd --initial-advertise-peer-urls=x \\\n  --wal-dir /data/wal\n"),
+    ("sh /files/start", "export ETCD_WAL_DIR=/data/wal\netcd --initial-advertise-peer-urls=x\n"),
+    ("etcd --config-file=/files/start", "wal-dir: /data/wal\n"),
+], ids=["flag", "variable", "configuration file"])
+def test_a_command_must_keep_the_settings_of_a_mounted_file(tmp_path, words, text):
+    source = Input().flags(initial_cluster=None).spec(volumes=[{"name": "files", "configMap": {"name": "files"}}])
+    command = "--command=etcd " + " ".join(source.etcd["args"])
+    source.container(command=words.split(), args=[]).add("ConfigMap", "files", data={"start": text})
+    source.etcd["volumeMounts"].append({"name": "files", "mountPath": "/files"})
+    assert "present command: --wal-dir." in refusal(tmp_path, source, command)
+    accepted(tmp_path, source, f"{command} --wal-dir=/data/wal")
+
+
 def test_a_flag_of_the_command_replaces_a_constant_name(tmp_path):
     source = Input().flags(name=None, initial_cluster=None).env(ETCD_NAME="solo")
     assert "--name=$(POD_NAME)" in refusal(tmp_path, source)

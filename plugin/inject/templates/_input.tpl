@@ -100,6 +100,8 @@ which the input does not name, so it counts as a neighbor unless another one has
       {{ $score = 3 }}
     {{ else if and (contains "etcd" (toString $container.image)) (contains ":2380" (toJson $container.ports)) }}
       {{ $score = 1 }}
+    {{ else if and $hasImage (not $best) (contains "-advertise-peer-urls" (include "inject.scriptsOf" (list $set $set.pod $container))) }}
+      {{ $score = 1 }}
     {{ end }}
     {{ if gt $score $best }}
       {{ $best = $score }}

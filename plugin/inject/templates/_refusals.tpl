@@ -93,10 +93,28 @@ does not have those members yet, so the agent needs a permit to replace each one
   {{ end }}
 {{ end }}
 
+{{/* Prints the command of etcd's container and the ConfigMaps that it mounts, without quotes, comments and line continuations. */}}
+{{- define "inject.startScript" }}
+  {{- $volumes := list }}
+  {{- range .pod.volumes }}{{ if .configMap }}{{ $volumes = append $volumes . }}{{ end }}{{ end }}
+  {{- $text := include "inject.scriptsOf" (list . (dict "volumes" $volumes) (omit .etcd "lifecycle")) }}
+  {{- regexReplaceAll "(?m)^\\s*#.*" $text "" | replace "\"" "" | replace "'" "" | replace "\\\n" " " }}
+{{- end }}
+
+{{/* Prints, as flags, the settings that --command replaces: those of the command, of a script, and of a configuration file. */}}
+{{- define "inject.presentFlags" }}
+  {{- $script := include "inject.startScript" . }}
+  {{- range concat .chartWords (regexFindAll "(?m)(^\\s*|\\bexec +|bin/)etcd +-[^\\n;|&]*" $script -1) }} {{ . }}{{ end }}
+  {{- range regexFindAll "\\bexport +ETCD_\\w+" $script -1 }} --{{ regexReplaceAll "^export +ETCD_" . "" | lower | replace "_" "-" }}{{ end }}
+  {{- if contains "-config-file" $script }}
+    {{- range regexFindAll "(?m)^[a-z][a-z0-9-]*: +\\S" $script -1 }} --{{ . }}{{ end }}
+  {{- end }}
+{{- end }}
+
 {{/* A flag that the user forgets to repeat in --command, such as the quota, would be lost without an error. */}}
 {{ define "inject.refuseLostFlags" }}
   {{ $lost := list }}
-  {{ range regexFindAll "\\s--[a-z][a-z0-9-]*" (print " " (join " " .chartWords)) -1 }}
+  {{ range regexFindAll "\\s--[a-z][a-z0-9-]*" (include "inject.presentFlags" .) -1 }}
     {{ $name := print "ETCD_" (trim . | trimPrefix "--" | upper | replace "-" "_") }}
     {{ if not (or (hasKey $.settings $name) (include "inject.isOverridden" $name) (eq $name "ETCD_CONFIG_FILE")) }}
       {{ $lost = append $lost (trim .) | uniq }}
@@ -115,7 +133,7 @@ does not have those members yet, so the agent needs a permit to replace each one
   {{ $name := printf "ETCD_%s_DIR" (upper (last .)) }}
   {{ $wanted := get $set.settings $name }}
   {{ $known := merge (dict "HOSTNAME" "$(POD_NAME)" "hostname" "$(POD_NAME)") $set.variables }}
-  {{ $script := include "inject.scriptsOf" (list $set $set.pod $set.etcd) | replace "\"" "" | replace "'" "" | replace "\\\n" " " }}
+  {{ $script := include "inject.startScript" $set }}
   {{ $prefix := printf "(%s|%s)[=: ] *" $flag $name }}
   {{ $present := list }}
   {{ with get $set.variables $name }}{{ $present = list (clean .) }}{{ end }}
@@ -195,7 +213,7 @@ Without a command, the image's name stands for its entry point. */}}
     {{- range and (has .name $mounted) ((.projected).sources | default (list $volume)) | default list }}
       {{- $title := ternary (print "secret/" ((.secret).secretName | default (.secret).name)) (print "configmap/" (.configMap).name) (empty .configMap) }}
       {{- with (get (first $).neighbors $title | default dict).object }}
-        {{- range .data }}{{ ternary (toString . | b64dec) (toString .) (hasPrefix "secret/" $title) }} {{ end }}
+        {{- range .data }}{{ "\n" }}{{ ternary (toString . | b64dec) (toString .) (hasPrefix "secret/" $title) }} {{ end }}
         {{- range .stringData }}{{ . }} {{ end }}
       {{- end }}
     {{- end }}
