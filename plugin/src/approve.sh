@@ -48,14 +48,14 @@ read_question() {
     [ -n "$permit" ]
 }
 
-# Like read_question, but waits up to 10 s for a pod that is not ready: a question disappears briefly when the agent
-# restarts or misses a response.
+# Like read_question, but waits up to 25 s for a pod that is not ready. After a restart or a missed response, the agent
+# checks for 10 s before it asks again.
 await_question() {
     local status since=$SECONDS
     progress "reading the permit request of $subject"
     until read_question; do
         status=$?
-        [ $((SECONDS - since)) -lt 10 ] || return "$status"
+        [ $((SECONDS - since)) -lt 25 ] || return "$status"
         [ "$(kubectl_target get pod "$subject" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}' </dev/null)" != True ] || return "$status"
         sleep 1
     done
