@@ -52,7 +52,7 @@ report_of() { # CANDIDATE
 }
 
 # Prints one report for each cluster. Two StatefulSets have the same cluster during a migration.
-# shellcheck disable=SC2086 # one word for each candidate
+# shellcheck disable=SC2013,SC2086 # one word for each name or candidate
 report_each_cluster() {
     local name own text id seen=''
     for name in $(sort -u <<<"$set_names"); do
