@@ -268,6 +268,7 @@ static void help_shows_every_flag(void **state)
                                          "promote-orphans",
                                          "render-config",
                                          "with-init",
+                                         "check-settings",
                                          "snapshot-every",
                                          "snapshot-to",
                                          "snapshot-changes",
@@ -364,6 +365,10 @@ static void a_flag_beats_a_variable_and_the_last_flag_counts(void **state)
     assert_true(settings.render_config);
     must_read(SETTINGS_FOR_INIT, "--render-config=false", "USHER_RENDER_CONFIG=true");
     assert_false(settings.render_config);
+    must_read(SETTINGS_FOR_SIDECAR, "--check-settings", "");
+    assert_true(settings.only_checks_settings);
+    must_read(SETTINGS_FOR_SIDECAR, "", "USHER_CHECK_SETTINGS=true"); /* the pod would never start */
+    assert_false(settings.only_checks_settings);
     must_read(SETTINGS_FOR_SIDECAR, "--with-init --promote-orphans=never --janitor-after=off", "");
     assert_true(settings.with_init);
     assert_false(settings.promotes_orphans);
