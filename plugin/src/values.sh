@@ -216,6 +216,8 @@ values_command() {
     password
     network_policy
     backups
+    say "# Not copied, so add those that the source has: metrics (with the alerts), restoreTest, separateNodes, nodeSelector, tolerations, affinity,"
+    say "# imagePullSecrets, serviceMesh, serviceAccount.annotations, and any other value that is missing here."
     old_name
     say "# The cluster to join. Remove this block when the migration is done."
     endpoints
