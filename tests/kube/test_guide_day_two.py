@@ -125,7 +125,7 @@ def test_a_plaintext_cluster_is_secured(cluster):
 
 
 def test_a_default_install_is_taken_to_production(cluster):
-    walk, release = cluster.guide(TLS), cluster.release
+    walk, release = cluster.guide(TLS, VALUES="values.yaml"), cluster.release
     cluster.type("helm install etcd charts/etcd")
     members = release.wait_ready(3).ids()
     values = yaml.safe_load(guides.Guide("docs/production.md").files["production.yaml"]) | {"separateNodes": "preferred"}
@@ -199,7 +199,7 @@ def test_the_ca_is_rotated_by_hand(cluster):
 
 
 def test_volumes_grow_and_members_are_replaced(cluster):
-    walk, release = cluster.guide(STORAGE, SIZE="16Gi", CLASS="faster"), cluster.release
+    walk, release = cluster.guide(STORAGE, SIZE="16Gi", VALUES="values.yaml", CLASS="faster"), cluster.release
     release.kubectl("apply", "-f", "-", input=json.dumps({**STORAGE_CLASS, "metadata": {"name": "faster"}}))
     cluster.install("persistence.retentionPolicy.whenDeleted=Delete,persistence.retentionPolicy.whenScaled=Retain").use_generated_credentials()
 

@@ -70,7 +70,7 @@ def test_restart_scale_and_grow(cluster):
     cluster.refuses("persistence.wal.enabled=false", "Use a separate WAL volume")
     cluster.refuses("persistence.wal.size=16Gi", "Grow the volumes")
     cluster.save_values(lambda values: values["persistence"]["wal"].update(size="16Gi"))
-    cluster.guide(STORAGE, SIZE="16Gi --volume wal").run("Grow the volumes", answer="y")
+    cluster.guide(STORAGE, SIZE="16Gi --volume wal", VALUES="values.yaml").run("Grow the volumes", answer="y")
     sizes = {name: claim["status"]["capacity"]["storage"] for name, claim in claims(release).items()}
     assert sizes == {f"{volume}-{pod}": size for pod in PODS for volume, size in (("data", "8Gi"), ("wal", "16Gi"))}
 
