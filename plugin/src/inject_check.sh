@@ -41,7 +41,6 @@ check_set() {
     [ "$(set_field losesData)" != true ] || report_check stop "the rollout replaces every member. To accept that, pass --checked=ephemeral-data"
     check_kubernetes_version
     check_running_hooks
-    check_old_record
     check_data_directory "$(set_field start)"
     if [ "$(set_field hasReplicas)" = true ] && [ "$(set_field replicas)" != "$replicas" ]; then
         report_check stop "the manifests have $(set_field replicas) replicas, but the StatefulSet has $replicas. Set the same number in your values"
@@ -85,6 +84,7 @@ check_running_hooks() {
 }
 
 # A static bootstrap gives the same IDs every time, so the agent would apply an earlier installation's record to this cluster.
+# Call it only if the cluster responds. Otherwise the record may be all that prevents an empty bootstrap.
 check_old_record() {
     local found
     found=$(kubectl_target get configmap "$to_set-usher" --ignore-not-found -o 'jsonpath={.data}') || fail "cannot read the ConfigMap $to_set-usher. $state"
@@ -186,6 +186,7 @@ check_members() { # FIRST-ORDINAL REPLICAS
     fi
     report_check ok "the agent can read the member list"
     ! has_preflight_finding 'voter-(spared|away)' || return 0
+    check_old_record
     check_authentication "$1"
     if has_preflight_finding certificate-lacks-host; then
         report_check warn "a certificate lacks the name of the next pod, $to_set-$next. Issue one with more names before you scale up"
