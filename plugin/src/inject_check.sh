@@ -188,6 +188,7 @@ check_members() { # FIRST-ORDINAL REPLICAS
     ! has_preflight_finding 'voter-(spared|away)' || return 0
     check_old_record
     check_authentication "$1"
+    check_certificate_role
     if has_preflight_finding certificate-lacks-host; then
         report_check warn "a certificate lacks the name of the next pod, $to_set-$next. Issue one with more names before you scale up"
     elif has_preflight_finding certificate-unreadable; then
@@ -204,6 +205,19 @@ check_members() { # FIRST-ORDINAL REPLICAS
         "They may be running under other peer URLs. Make the manifests' peer URL and replica count match \`etcdctl member list\`." \
         "If a member is listed at localhost or at its pod's IP address, run \`etcdctl member update ID --peer-urls=URL\` with that pod's URL above"
     [ -n "$unmatched" ] || [[ $text == *missing* ]] || report_check ok "each pod has a member: $text"
+}
+
+# Preflight reads the roles only of a user with a password. etcd sends a snapshot only to the role root.
+check_certificate_role() {
+    local bytes
+    [ "$(set_field hasOnlyCertificate)" = true ] || return 0
+    progress "checking the permissions of the agent's certificate"
+    bytes=$(within_seconds 30 usher snapshot - 2>"$scratch/role" | head -c 1 | wc -c)
+    if grep -q 'permission denied' "$scratch/role"; then
+        report_check stop "the user of the agent's certificate lacks the role root, so scaling and backups would fail. Pass --client-secret or --password-secret"
+    elif [ "$bytes" -eq 0 ]; then
+        report_check warn "not checked: whether the user of the agent's certificate has the role root"
+    fi
 }
 
 # The headless Service may also list the temporary pod, so one member is asked by its own URL.

@@ -99,7 +99,7 @@ class Manifest:
                 for path in map(PurePosixPath, re.findall(rf"(?i){setting}[= ](\S+)", self._settings())) if path.parent in folders}
 
     def create_certificates(self, release, folder):
-        """In place of cert-manager or a hook. One certificate names five pods, and the test's client uses it too."""
+        """In place of cert-manager or a hook. One certificate names five pods, and the test's client uses it too. Returns its Authority."""
         services = [item["metadata"]["name"] for item in self.objects if item["kind"] == "Service"]
         domains = [*services, *(f"{service}.{release.namespace}{end}" for service in services for end in ("", ".svc", ".svc.cluster.local"))]
         pods = [f"{self.name}-{ordinal}" for ordinal in range(5)]
@@ -114,3 +114,4 @@ class Manifest:
             authority.files(release, name, **secrets[name])
         if re.search(r"(?i)listen.client.urls[= ]https", self._settings()):
             client.TLS[:] = [client_context(authority)]
+        return authority

@@ -158,3 +158,31 @@ def test_the_check_stops_for_backup_settings_that_would_do_harm(town, namespace,
     installation.inject("--check", own)
     assert "--checked=location" in installation.inject("--check", used, code=3)
     installation.inject("--check", used, "--checked=location")
+
+
+def test_a_certificate_needs_the_root_role_and_root_reads_another_users_data(town, namespace, tmp_path):
+    def etcdctl(words):
+        release.kubectl("exec", "kv-0", "-c", "store", "--", "etcdctl", "--cacert=/tls/ca.crt", "--cert=/tls/tls.crt", "--key=/tls/tls.key",
+                        "--endpoints=https://kv-0.kv:2379", *words.split())
+    installation = Installation(town, namespace, tmp_path, MANIFESTS["bare-names"])
+    manifest, release = installation.manifest, installation.release
+    manifest.spec["replicas"] = 1
+    manifest.etcd["command"] = [word.split(",")[0].replace("client-urls=http:", "client-urls=https:") for word in manifest.etcd["command"]]
+    manifest.etcd["command"] += ["--client-cert-auth", "--trusted-ca-file=/tls/ca.crt", "--cert-file=/tls/tls.crt", "--key-file=/tls/tls.key"]
+    manifest.etcd["volumeMounts"].append({"name": "tls", "mountPath": "/tls"})
+    manifest.pod["volumes"] = [{"name": "tls", "secret": {"secretName": "tls"}}]
+    (tmp_path / "tls").mkdir()
+    authority = manifest.create_certificates(release, tmp_path / "tls")
+    authority.issue("app", "app", "clientAuth")
+    authority.files(release, "app", **{"tls.crt": "app.crt", "tls.key": "app.key"})
+    installation.install()
+    for words in ("user add root:word", "user grant-role root root", "user add app:word", "role add app", "role grant-permission app readwrite --from-key !",
+                  "user grant-role app app", "auth enable"):
+        etcdctl(words)
+    assert "lacks the role root" in installation.inject("--check", "--client-secret=app", code=3)
+    assert "role root" not in installation.inject("--check")
+
+    volume = town.get("pvc", "data-kv-0", "-n", namespace)["spec"]["volumeName"]
+    os.chown(Path(town.get("pv", volume)["spec"]["local"]["path"], "etcd"), 1001, 1001)
+    installation.apply(installation.inject())
+    release.kubectl("rollout", "status", "statefulset/kv", "--timeout=120s")

@@ -195,6 +195,13 @@
     {{ include "inject.refuse" (list . "the agent must run as etcd's user, but the pod has no runAsUser. Pass the user of the image" .etcd.image
         "with --run-as-user=UID, or --run-as-user=assigned on OpenShift") }}
   {{ end }}
-  {{ if and (not (kindIs "invalid" $user)) (eq (int64 $user) 0) }}{{ $_ := set $identity "runAsNonRoot" false }}{{ end }}
+  {{ if and (not (kindIs "invalid" $user)) (eq (int64 $user) 0) }}
+    {{ $_ := set $identity "runAsNonRoot" false }}
+    {{/* With this capability, etcd runs on a directory of another user. */}}
+    {{ $capabilities := (.etcd.securityContext).capabilities }}
+    {{ if or (contains "DAC_OVERRIDE" (toJson ($capabilities).add)) (not (regexMatch "(?i)\"ALL\"|DAC_OVERRIDE" (toJson ($capabilities).drop))) }}
+      {{ $_ := set $identity "capabilities" (dict "drop" (list "ALL") "add" (list "DAC_OVERRIDE")) }}
+    {{ end }}
+  {{ end }}
   {{ $_ := set . "identity" $identity }}
 {{ end }}

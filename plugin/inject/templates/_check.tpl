@@ -22,6 +22,7 @@ DNS names, and uses nothing that `inject` adds. */}}
       "member" .agent.name "peerUrl" .agent.peerUrl "clientUrl" .ownClientUrl "etcdFlags" (join " " $flags)
       "typedDataDir" (and .run.options.command .agent.dataDir)
       "claims" (join " " $claims) "location" (get .agentEnv "USHER_SNAPSHOT_TO")
+      "hasOnlyCertificate" (and (hasKey .agentEnv "USHER_CERT") (not .agentEnv.USHER_USER))
       "warnings" (.warnings | default list) "losesData" (.losesData | default false)
       "enablesAuth" (eq (toString .agentEnv.USHER_ENABLE_AUTH) "true")
       "parts" (include "inject.helperParts" (list $spec $container) | b64enc)) }}
