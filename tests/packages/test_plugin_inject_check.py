@@ -10,16 +10,19 @@ plain() { cat; }
 set_field() { case $1 in etcdFlags) echo --trusted-ca-file=/ca.crt ;; enablesAuth) echo true ;; esac; }
 say() { echo "$1"; }
 usher() { return "$CHECK_AUTH"; }
-preflight_as() { findings=$FINDING; [ "$1" -ne 0 ] || findings="peer-url-taken stop -,a1 taken"; }
+kubectl_target() { echo "$RECORD"; }
+usher_pods() { echo "$AGENT_POD"; }
+printed_kubectl() { echo "kubectl ${*:2}"; }
+preflight_as() { findings=$FINDING; [ "$1" -ne 0 ] || [ -n "$IS_DOWN" ] || findings="peer-url-taken stop -,a1 taken"; }
 to_set=etcd to_space=shop
 check_members 0 1
 exit $check_status
 """
 
 
-def check(finding="", check_auth=0):
+def check(finding="", check_auth=0, **variables):
     """Returns the exit code, and the lines of each verdict."""
-    done = subprocess.run(["bash", "-c", SCRIPT], cwd=ROOT, env={"PATH": "/usr/bin:/bin", "FINDING": finding, "CHECK_AUTH": str(check_auth)},
+    done = subprocess.run(["bash", "-c", SCRIPT], cwd=ROOT, env={"PATH": "/usr/bin:/bin", "FINDING": finding, "CHECK_AUTH": str(check_auth), **variables},
                           capture_output=True, text=True, timeout=30)
     assert not done.stderr
     return done.returncode, {verdict: "\n".join(line for line in done.stdout.splitlines() if line.split()[0] == verdict) for verdict in ("ok", "warn", "stop")}
@@ -54,3 +57,14 @@ def test_the_removal_of_a_responding_member_is_not_advised():
 def test_members_without_learners_stop_the_check():
     code, said = check("version-lacks-learners note - too old")
     assert code == 3 and "version-lacks-learners" in said["stop"], said
+
+
+def test_a_slow_voter_stops_the_check_without_advice_to_remove_it():
+    code, said = check("voter-spared warn -,a1 unhealthy. Seen: etcd-0. Next: etcdctl member remove a1")
+    assert code == 3 and "Seen: etcd-0" in said["stop"] and "remove" not in str(said), said
+
+
+@pytest.mark.parametrize("variables, is_advised", [({}, True), ({"IS_DOWN": "yes"}, False), ({"AGENT_POD": "etcd etcd-0 ready"}, False)])
+def test_a_set_record_is_old_only_if_the_cluster_runs_without_agents(variables, is_advised):
+    _, said = check(RECORD='{"cluster-id":"c1"}', **variables)
+    assert ("delete configmap etcd-usher" in said["stop"]) == is_advised, said
