@@ -12,7 +12,8 @@
 #include "usher/member/tasks/task.h"
 
 struct data_memory {
-    bool is_down; /* etcd should be running, but does not serve */
+    uint64_t process; /* etcd_process_stamp() in the previous iteration */
+    bool is_down;     /* etcd should be running, but does not serve */
     int64_t again_at_ms;
     enum data_health health; /* as read during this outage */
     bool was_read;
@@ -24,16 +25,24 @@ struct data_memory {
 /* The kubelet's first restarts take seconds. An etcd that replays a long WAL holds its lock, and is not down. */
 enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_SPACE_BYTES = 64 * 1000 * 1000 };
 
+/* etcd may have restarted since it responded. The start marker is then that of a process that has not served. */
+static void record_served(struct data_memory *memory, const struct iteration *iteration)
+{
+    uint64_t process = etcd_process_stamp(iteration->usher->settings->plan_dir);
+
+    if (iteration->own.answered && process == memory->process)
+        exit_log_clear(iteration->usher->settings);
+    memory->process = process;
+}
+
 static bool is_down(struct data_memory *memory, const struct iteration *iteration)
 {
     int64_t now_ms = iteration_now_ms(iteration);
     bool should_run = iteration->plan == PLAN_START && iteration->usher->facts.wal.state == WAL_IDS &&
                       !iteration->is_stopping && !iteration->state.was_removed && !iteration->state.has_left;
 
-    if (iteration->own.answered) {
-        exit_log_clear(iteration->usher->settings);
+    if (iteration->own.answered)
         question_withdraw(iteration->usher);
-    }
     if (!should_run || iteration->own.answered) {
         memory->is_down = memory->was_read = false;
         memory->reported = REASON_UNKNOWN;
@@ -116,6 +125,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct join_decision decision;
     char log_tail[EXIT_LOG_BYTES];
 
+    record_served(memory, iteration);
     if (!is_down(memory, iteration))
         return;
     memory->again_at_ms = iteration_now_ms(iteration) + POLL_AGAIN_MS;

@@ -34,7 +34,7 @@ static struct hang_facts facts_of(char letter, uint64_t process)
 /* Returns the position of the first observation that ends etcd, or -1. */
 static int killed_at(const char *observations)
 {
-    struct hang_watch watch = {0};
+    struct hang_watch watch = {.process = 1};
     uint64_t process = 1, database_stamp = 1;
 
     for (int i = 0; observations[i] != '\0'; i++) {
@@ -64,6 +64,8 @@ static void each_history_gives_its_result(void **state)
         {"one response restarts the time", "rsssrsss", -1},
         {"it waits for a quorum since its start", "ssssss", -1},
         {"so does its successor", "rss2sssss", -1},
+        {"the response was the predecessor's", "r2rsssss", -1},
+        {"the successor has responded too", "r2rrssss", 7},
         {"it listens at another address", "cccccc", -1},
         {"its port has closed", "rscccc", -1},
         {"its address drops packets", "rttttt", -1},

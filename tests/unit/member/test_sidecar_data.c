@@ -6,10 +6,12 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "fake_world.h"
+#include "member/join/launcher_link.h"
 #include "scratch.h"
 #include "usher/cluster/plan_state.h"
 #include "usher/launcher/trial_protocol.h"
@@ -203,6 +205,22 @@ static void only_a_fatal_error_explains_an_exit_of_unknown_status(void **state)
     }
 }
 
+static void a_response_does_not_count_for_an_etcd_that_started_since(void **state)
+{
+    int fd;
+
+    (void)state;
+    sidecar.iteration.own.answered = true;
+    run_seconds(1);
+    write_plan_file(ETCD_STARTS_FILE, "");
+    fd = scratch_open_socket(fake.settings.plan_dir, ETCD_STOP_SOCKET);
+    run_seconds(1);
+    assert_false(etcd_has_served(fake.settings.plan_dir));
+    run_seconds(1);
+    assert_true(etcd_has_served(fake.settings.plan_dir));
+    close(fd);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -210,6 +228,7 @@ int main(void)
         TEST(corruption_is_reported_once),
         TEST(each_outage_is_checked_separately),
         TEST(intact_data_and_a_terminating_pod_cause_no_event),
+        TEST(a_response_does_not_count_for_an_etcd_that_started_since),
         TEST(the_last_log_line_is_reported),
         TEST(a_key_in_the_last_line_of_etcd_is_not_quoted),
         TEST(only_a_fatal_error_explains_an_exit_of_unknown_status),

@@ -27,9 +27,12 @@ bool hang_watch_add(struct hang_watch *watch, const struct hang_facts *facts, in
 {
     enum hang_sign sign;
 
+    /* When a process is first seen, the response may have come from its predecessor. */
     if (watch->process != facts->process)
         *watch = (struct hang_watch){.process = facts->process};
-    watch->has_responded |= facts->has_responded || facts->has_served;
+    else
+        watch->has_responded |= facts->has_responded;
+    watch->has_responded |= facts->has_served;
     sign = sign_of(watch, facts);
     if (watch->sign == HANG_NONE)
         watch->since_ms = facts->now_ms;
