@@ -80,17 +80,20 @@ check_running_hooks() {
         fail "cannot list the pods in $(namespace_text). $state"
     hooks=$(awk -v set="$to_set" '$1 == set && /prestop\.sh|member[ ",]+remove/ { print $2 }' <<<"$hooks" | paste -sd' ' -)
     [ -z "$hooks" ] || report_check stop "a preStop hook may remove the member of: $hooks. Delete the hook in a separate upgrade, and wait for the rollout." \
+        "The hook runs once more in that rollout, as in any other, so save a snapshot first." \
         "If the chart has no value for that, run: $(printed_kubectl target patch statefulset "$to_set" -p "$(shell_words "$patch")")"
 }
 
 # A static bootstrap gives the same IDs every time, so the agent would apply an earlier installation's record to this cluster.
-# Call it only if the cluster responds. Otherwise the record may be all that prevents an empty bootstrap.
+# Call it only if the members of these pods respond. Otherwise the record may be all that prevents an empty bootstrap.
 check_old_record() {
     local found
     found=$(kubectl_target get configmap "$to_set-usher" --ignore-not-found -o 'jsonpath={.data}') || fail "cannot read the ConfigMap $to_set-usher. $state"
     [ -n "$found" ] || return 0
-    found=$(usher_pods) || fail "cannot list the pods in $(namespace_text). $state"
-    grep -q "^$to_set " <<<"$found" ||
+    # A terminating agent counts too.
+    found=$(kubectl_target get pods -o 'jsonpath={range .items[*]}{.metadata.ownerReferences[0].name} {.spec.initContainers[*].name} {.spec.containers[*].name} {"\n"}{end}') ||
+        fail "cannot list the pods in $(namespace_text). $state"
+    grep -qE "^$to_set( .*)? usher " <<<"$found" ||
         report_check stop "an earlier agent has left its set record, which may list this cluster as replaced." \
             "Delete it: $(printed_kubectl target delete configmap "$to_set-usher")"
 }
@@ -186,7 +189,6 @@ check_members() { # FIRST-ORDINAL REPLICAS
     fi
     report_check ok "the agent can read the member list"
     ! has_preflight_finding 'voter-(spared|away)' || return 0
-    check_old_record
     check_authentication "$1"
     check_certificate_role
     if has_preflight_finding certificate-lacks-host; then
@@ -203,8 +205,11 @@ check_members() { # FIRST-ORDINAL REPLICAS
     done
     [ -z "$unmatched" ] || report_check stop "these members belong to no pod: $(paste -sd' ' - <<<"$unmatched")." \
         "They may be running under other peer URLs. Make the manifests' peer URL and replica count match \`etcdctl member list\`." \
-        "If a member is listed at localhost or at its pod's IP address, run \`etcdctl member update ID --peer-urls=URL\` with that pod's URL above"
-    [ -n "$unmatched" ] || [[ $text == *missing* ]] || report_check ok "each pod has a member: $text"
+        "Run that in $to_set-$1: if it shows other IDs, the Service's name leads to another cluster." \
+        "If it lists a member at localhost or at its pod's IP address, run \`etcdctl member update ID --peer-urls=URL\` there, with that pod's URL above"
+    [[ -z $unmatched && $text != *missing* ]] || return 0
+    report_check ok "each pod has a member: $text"
+    check_old_record
 }
 
 # Preflight reads the roles only of a user with a password. etcd sends a snapshot only to the role root.

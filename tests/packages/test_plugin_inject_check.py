@@ -10,8 +10,7 @@ plain() { cat; }
 set_field() { case $1 in etcdFlags) echo --trusted-ca-file=/ca.crt ;; enablesAuth) echo true ;; esac; }
 say() { echo "$1"; }
 usher() { return "$CHECK_AUTH"; }
-kubectl_target() { echo "$RECORD"; }
-usher_pods() { echo "$AGENT_POD"; }
+kubectl_target() { case $2 in pods) echo "$AGENT_POD" ;; *) echo "$RECORD" ;; esac; }
 printed_kubectl() { echo "kubectl ${*:2}"; }
 preflight_as() { findings=$FINDING; [ "$1" -ne 0 ] || [ -n "$IS_DOWN" ] || findings="peer-url-taken stop -,a1 taken"; }
 to_set=etcd to_space=shop
@@ -64,7 +63,8 @@ def test_a_slow_voter_stops_the_check_without_advice_to_remove_it():
     assert code == 3 and "Seen: etcd-0" in said["stop"] and "remove" not in str(said), said
 
 
-@pytest.mark.parametrize("variables, is_advised", [({}, True), ({"IS_DOWN": "yes"}, False), ({"AGENT_POD": "etcd etcd-0 ready"}, False)])
+@pytest.mark.parametrize("variables, is_advised", [({}, True), ({"IS_DOWN": "yes"}, False), ({"AGENT_POD": "etcd usher etcd "}, False),
+                                                   ({"IS_DOWN": "yes", "FINDING": "cluster-unproven stop -,f1 foreign"}, False)])
 def test_a_set_record_is_old_only_if_the_cluster_runs_without_agents(variables, is_advised):
     _, said = check(RECORD='{"cluster-id":"c1"}', **variables)
     assert ("delete configmap etcd-usher" in said["stop"]) == is_advised, said
