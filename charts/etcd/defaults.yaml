@@ -65,6 +65,8 @@ join:
   endpoints: []
   waitForMigration: false
   deferStart: false
+  copiedSecrets: false
+  peerFrom: []
   expectClusterId: ''
   tlsSecret: ''
   tlsClientCert: true

@@ -1,5 +1,4 @@
-# A production cluster: helm install etcd charts/etcd -f charts/etcd/values-production.yaml --set usher.image.repository=YOUR/etcd-usher
-# For backups, add snapshots.to. README.md, "Production", explains these values.
+# The production configuration. Start your values file as a copy of it, and add your image, backups, users and alerts (docs/production.md).
 tls:
   generate: true   # or install with tls.certManager.enabled
   client: {enabled: true}

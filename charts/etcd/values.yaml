@@ -141,6 +141,10 @@ join:
   # With `join.endpoints`: install with 0 replicas. Implies `scaledBy: kubectl`. Use `waitForMigration` instead: a rollback to this revision, or a
   # GitOps sync, stops all members
   deferStart: false
+  # With `join.endpoints`: generate no password and no JWT key. The pods wait for your copies of that cluster's Secrets
+  copiedSecrets: false
+  # With `join.endpoints`: further entries of `networkPolicy.peerFrom`, for the members of that cluster
+  peerFrom: []
   # ID of the cluster to join, in hex. The pods refuse to join any other
   expectClusterId: ""
   # If that cluster uses a different CA: a Secret with its ca.crt, and a client certificate in tls.crt and tls.key

@@ -258,5 +258,5 @@ finish() {
     forget_names --remove
     progress ''
     say "The volumes of the $losing still hold the data of its removed members. The cluster no longer uses them."
-    [ -n "$back" ] || say "If $to_set is a release of charts/etcd: remove \`join\` from its values, confirm \`replicaCount: $(statefulset_field target '{.spec.replicas}')\`, and upgrade it."
+    [ -n "$back" ] || say "If $to_set is a release of charts/etcd: remove \`join\` from its values file, confirm \`replicaCount: $(statefulset_field target '{.spec.replicas}')\`, and upgrade it."
 }

@@ -70,6 +70,7 @@ change_password_command() {
     [[ $* =~ ^[A-Za-z0-9][A-Za-z0-9._@-]*$ ]] || usage_error "change-password takes the name of one etcd user, such as root."
     find_secrets_cronjob
     agent_user=$(of_usher 'env[?(@.name=="USHER_USER")].value')
+    [ -n "$agent_user" ] || fail "found no etcd user in the StatefulSet $to_set: it cannot be read, or auth.enabled is not set. $state" 3
     if [ "$1" = "$agent_user" ]; then change_agent_password "$1"; else change_application_password "$1"; fi
 }
 

@@ -5,15 +5,16 @@ values_help() {
     cat <<'TEXT'
 usage: kubectl usher values --from CONTEXT [--to CONTEXT] [-n NAMESPACE] [FLAGS] >east.yaml
 
-Reads the source of a migration, and prints values of charts/etcd for the target. Changes nothing,
-and reads no Secret. Comments in the output list what is left to do, with the commands that copy
-the CA, the password and the JWT key to the target.
+Reads the source of a migration, and prints values of charts/etcd for the target. Changes nothing.
+Comments in the output list what is left to do, with the commands that copy the source's Secrets.
+Without --values, it derives etcd's settings from the StatefulSet, and names what it leaves out.
 
 examples:
   kubectl usher values --from west -n prod >east.yaml
-  kubectl usher values --from west --to east -n prod --peer-cidrs 10.0.0.0/8 >east.yaml
+  kubectl usher values --from west --to east --values west.yaml --peer-cidrs 10.0.0.0/8 >east.yaml
 
 flags:
+  --values FILE                the source's values, if it is a release of charts/etcd; needs helm
   --peer-cidrs CIDR,...        for NetworkPolicies: the ranges that both sites' pods connect from
 
 source and target flags:
@@ -31,6 +32,7 @@ values_unlisted_flags() { output_help; }
 values_flag() { # FLAG VALUE
     case $1 in
         --namespace) from_space=$2 ;;
+        --values) add_values_files "$2" ;;
         --peer-cidrs) peer_cidrs=$peer_cidrs${peer_cidrs:+,}$2 ;;
         *) site_flag "$@" ;;
     esac
@@ -159,19 +161,21 @@ backups() {
     [ -z "$lines" ] || say "snapshots:   # add to this block: a second one would replace it$lines"
 }
 
+shares_namespace() { [ "$to/${to_space:-$space}" = "$from/$space" ]; }
+
 old_name() { # keeps the name of the source's client Service, unless both sites share a namespace
     local port
     [ "$set" != "$service" ] || return 0
     port=$(kubectl_source get service "$set" --ignore-not-found -o 'jsonpath={.spec.ports[0].port}' 2>/dev/null)
     [ -n "$port" ] || return 0
-    [ "$to/${to_space:-$space}" != "$from/$space" ] || { say "# The target's Service is $new. The Service $set belongs to the source."; return; }
+    ! shares_namespace || { say "# The target's Service is $new. The Service $set belongs to the source."; return; }
     say "# The target's Service is $new. This second Service lets clients keep using the name $set."
     say "extraObjects:"
-    say "  - {apiVersion: v1, kind: Service, metadata: {name: $set}, spec: {ports: [{name: client, port: $port, targetPort: 2379}],"
+    say "  - {apiVersion: v1, kind: Service, metadata: {name: $set}, spec: {ports: [{name: client, port: $port, targetPort: client}],"
     say "      selector: {app.kubernetes.io/name: '{{ include \"etcd.name\" . }}', app.kubernetes.io/instance: '{{ .Release.Name }}', app.kubernetes.io/component: etcd}}}"
 }
 
-endpoints() {
+join_values() {
     local number domain scheme=http port list=''
     domain=$(setting advertise-client-urls)$(setting initial-advertise-peer-urls)
     port=$(sed -n 's/^[^,]*:\([0-9][0-9]*\).*/\1/p' <<<"$(setting advertise-client-urls)")
@@ -180,9 +184,38 @@ endpoints() {
     for ((number = ${start:-0}; number < ${start:-0} + (replicas > 0 ? replicas : 3); number++)); do
         list="$list${list:+, }$scheme://$set-$number.$service.$space.svc$domain:${port:-2379}"
     done
+    say "# The cluster to join. Remove this block when the migration is done."
     say "join:"
     say "  waitForMigration: true   # no pod starts before \`kubectl usher migrate\` has run its checks"
+    [ -z "$(generated_setting password-secret)$(generated_setting jwt-secret)" ] || say "  copiedSecrets: true"
+    [ -z "$source_peers" ] || say "  peerFrom: [$source_peers]"
     say "  endpoints: [$list]"
+}
+
+target_identity() {
+    say "fullnameOverride: $new   # differs from $set, so that the members of both have distinct DNS names"
+    say "annotations: {etcd-usher.io/from-set: $set}"
+    say "replicaCount: $((replicas > 0 ? replicas : 3))"
+    say "scaledBy: kubectl   # \`helm upgrade\` keeps the current number of replicas, but at least replicaCount while join is set"
+}
+
+derived_values() {
+    target_identity
+    usher_values
+    image_values
+    typed_values
+    flag_values
+    resources=$(value_part resources)
+    [ -z "$(read_json object <<<"$resources")" ] || say "resources: $resources"
+    volume_values
+    certificates
+    password
+    network_policy
+    backups
+    [ -z "$is_chart" ] || lacks "this file lacks the source's alerts, placement and other values. To keep them all, run this again with --values FILE"
+    say "# Not copied, so add those that the source has: metrics (with the alerts), restoreTest, separateNodes, nodeSelector, tolerations, affinity,"
+    say "# imagePullSecrets, serviceMesh, serviceAccount.annotations, and any other value that is missing here."
+    old_name
 }
 
 values_command() {
@@ -199,26 +232,11 @@ values_command() {
     find_source_set
     read_source_set
     refuse_partial_tls
-    say "# Values of charts/etcd for the target of a migration, written by \`kubectl usher values\`. Source: StatefulSet $space/$set in context $from."
     read_generated_secrets
-    say "fullnameOverride: $new   # differs from $set, so that the members of both have distinct DNS names"
-    say "annotations: {etcd-usher.io/from-set: $set}"
-    say "replicaCount: $((replicas > 0 ? replicas : 3))"
-    say "scaledBy: kubectl   # \`helm upgrade\` keeps the current number of replicas, but at least replicaCount while join is set"
-    usher_values
-    image_values
-    typed_values
-    flag_values
-    resources=$(value_part resources)
-    [ -z "$(read_json object <<<"$resources")" ] || say "resources: $resources"
-    volume_values
-    certificates
-    password
-    network_policy
-    backups
-    say "# Not copied, so add those that the source has: metrics (with the alerts), restoreTest, separateNodes, nodeSelector, tolerations, affinity,"
-    say "# imagePullSecrets, serviceMesh, serviceAccount.annotations, and any other value that is missing here."
-    old_name
-    say "# The cluster to join. Remove this block when the migration is done."
-    endpoints
+    [ ${#values_files[@]} -eq 0 ] || merge_values_files
+    say "# Values of charts/etcd for the target of a migration, written by \`kubectl usher values\`. Source: StatefulSet $space/$set in context $from."
+    copy_generated_secrets
+    open_network_policies
+    if [ ${#values_files[@]} -eq 0 ]; then derived_values; else values_from_files; fi
+    join_values
 }

@@ -1,5 +1,6 @@
 # The NetworkPolicies of a migration, for `kubectl usher values`. Each site has to admit the members and agents of the other.
-peer_cidrs=''
+peer_cidrs='' source_peers=''
+rules='' # of the source's policy, if it is that of charts/etcd
 
 check_peer_cidrs() {
     local cidr='[0-9a-fA-F.:]+/[0-9]{1,3}'
@@ -28,32 +29,37 @@ open_source_command() { # POD-SELECTOR PORTS
 
 policy_rule() { sed -n "$1s/.*|from=//p" <<<"$rules"; } # LINE
 
-# The rules of charts/etcd are, in this order: its own pods, clientFrom, peerFrom if that is set, and metricsFrom.
-network_policy() {
-    local found selector rules count peers='' other
+# Sets `rules` and `source_peers`.
+open_network_policies() {
+    local found selector
     found=$(kubectl_source get networkpolicy "$set" --ignore-not-found -o 'jsonpath={.spec.podSelector}{"\n"}{range .spec.ingress[*]}{.ports[*].port}|from={.from}{"\n"}{end}' 2>/dev/null) ||
         { lacks "networkPolicy: cannot read the source's NetworkPolicies. If it has one, allow the target's pods on the client, peer and agent ports"; return; }
     [ -n "$found" ] || return 0
-    selector=$(sed -n 1p <<<"$found") rules=$(sed 1d <<<"$found")
-    count=$(grep -c . <<<"$rules")
-    case $is_chart/$count in
-        yes/3) ;;
-        yes/4) peers=$(policy_rule 3 | sed 's/^\[//; s/\]$//') ;;
+    case $is_chart/$(grep -c '|from=' <<<"$found") in
+        yes/[34]) selector=$(sed -n 1p <<<"$found") rules=$(sed 1d <<<"$found") ;;
         *) lacks "networkPolicy: the source has the NetworkPolicy $set. Allow the target's pods on the client, peer and agent ports, and set networkPolicy for the target"; return ;;
     esac
-    other=$(other_site_peers "$space")
-    if [ -n "$other" ]; then
+    source_peers=$(other_site_peers "$space")
+    if [ -n "$source_peers" ]; then
         to_run "before you migrate, let the target's pods through the source's NetworkPolicy" "$(open_source_command "$selector" "$(sed -n '1s/|.*//p' <<<"$rules")")"
         [ -z "$peer_cidrs" ] || say "# With Cilium, ipBlock matches no node by default, which can block load balancers: see docs/plugin.md#networkpolicies-under-cilium"
-        say "# After the migration, remove the source from peerFrom, and run: $(printed_source_kubectl) delete networkpolicy $set-migration"
+        say "# After the migration, run: $(printed_source_kubectl) delete networkpolicy $set-migration"
     else
         lacks "networkPolicy: the source and the target must admit each other's pods. Run this again with --peer-cidrs, or with --to $from within one Kubernetes cluster"
     fi
+    shares_namespace || [ -z "$(policy_rule 2)" ] || [[ $to == "$from" && ${#values_files[@]} -gt 0 ]] ||
+        lacks "networkPolicy.clientFrom: add the clients that stay in the source's namespace or Kubernetes cluster. Otherwise the target refuses them"
+}
+
+# The rules of charts/etcd are, in this order: its own pods, clientFrom, peerFrom if that is set, and metricsFrom.
+network_policy() {
+    local found count
+    count=$(grep -c . <<<"$rules") || return 0
     say "networkPolicy:"
     say "  enabled: true"
     found=$(policy_rule 2)
     [ -z "$found" ] || say "  clientFrom: $found"
-    [ -z "$peers$other" ] || say "  peerFrom: [$peers${peers:+${other:+,}}$other]"
+    [ "$count" -eq 3 ] || say "  peerFrom: $(policy_rule 3)"
     found=$(policy_rule "$count")
     [ -z "$found" ] || say "  metricsFrom: $found"
 }

@@ -20,6 +20,17 @@ copy_secret_command() { # SOURCE-NAME TARGET-NAME
     say "$(printed_source_kubectl) $(shell_words get secret "$1" -o "$template") | $(printed_target_kubectl) create -f -"
 }
 
+# The target's Job keeps a Secret that exists. After the loss of the namespace, it generates a new one.
+copy_generated_secrets() {
+    copy_generated ca-secret ca "CA. Otherwise the target generates its own, which the source does not trust"
+    copy_generated password-secret auth password
+    copy_generated jwt-secret jwt "JWT key"
+    copy_generated users users "passwords of the application users. Otherwise the target generates others, which etcd does not accept"
+}
+copy_generated() { # SETTING SUFFIX TEXT
+    [ -z "$(generated_setting "$1")" ] || to_run "before you install the target, copy the source's $3" "$(copy_secret_command "$set-$2" "$new-$2")"
+}
+
 tls_values() { # client|peer PREFIX server|peer
     local file secret asks name=''
     file=$(setting "${2}cert-file")
@@ -77,12 +88,10 @@ certificates() {
         say "# *.$new-headless.${to_space:-$space}.svc.cluster.local, and the other names in docs/security.md."
         ;;
     esac
-    [ -z "$ca" ] || to_run "before you install the target, copy the source's CA. Otherwise the target generates its own, which the source does not trust" \
-        "$(copy_secret_command "$ca" "$new-ca")"
     say "tls:"
     [ -z "$ca" ] || { say "  generate: true"; say "  extraHosts: [$(client_hosts)]"; }
     say "$values" | grep -v '^#'
-    published_ca
+    case $(generated_setting publish) in *'"caConfigMap"'*) say "  publishCa: true" ;; esac
     file_names
     ca_bundle
     say "$values" | grep '^#'
@@ -90,18 +99,19 @@ certificates() {
 
 # Members with another key, or with simple tokens, would reject the source's tokens.
 jwt_values() { # appends to the caller's `more`
-    local secret
+    local secret=''
     [ -n "$is_chart" ] || return 0
     has_chart_jwt || { more="$more, jwt: {enabled: false}"; return 0; }
-    secret=$(secret_of /etc/etcd/jwt/jwt.key)
-    to_run "before you install the target, copy the source's JWT key" "$(copy_secret_command "$secret" "$new-jwt")"
-    more="$more, jwt: {enabled: true, existingSecret: $new-jwt, ttl: $(setting auth-token | sed 's/.*ttl=//')}"
+    if [ -z "$(generated_setting jwt-secret)" ]; then
+        secret=$new-jwt
+        to_run "before you install the target, copy the source's JWT key" "$(copy_secret_command "$(secret_of /etc/etcd/jwt/jwt.key)" "$secret")"
+    fi
+    more="$more, jwt: {enabled: true,${secret:+ existingSecret: $secret,} ttl: $(setting auth-token | sed 's/.*ttl=//')}"
 }
 has_chart_jwt() { [ -n "$is_chart" ] && [[ $(setting auth-token) == jwt,priv-key=/etc/etcd/jwt/jwt.key,sign-method=HS256,ttl=* ]]; }
 
-# A generated password becomes an existingSecret: if the copy is forgotten, the pods wait instead of starting with a different password.
 password() {
-    local secret key file user=root more=''
+    local secret key file users user=root more
     IFS='|' read -r secret key <<<"$(value_part password)"
     file=$(setting root-password-file)
     [ -n "$file" ] || IFS='|' read -r _ user file <<<"$(value_part usher)"
@@ -111,15 +121,15 @@ password() {
         lacks "auth: etcd requires a password, but the source's pods mount no Secret with it. Create one, and set auth.enabled, auth.user and auth.existingSecret"
         return
     fi
+    more="existingSecret: $secret, existingSecretKey: $key"
     if [ "$secret" = "$(generated_setting password-secret)" ]; then
-        to_run "before you install the target, copy the source's password" "$(copy_secret_command "$secret" "$new-auth")"
-        secret=$new-auth
-    elif [ "$to/${to_space:-$space}" != "$from/$space" ]; then
+        more='generatePassword: true'
+    elif ! shares_namespace; then
         say "# The target needs this Secret, with the user's current password. To copy it:"
         say "#   $(copy_secret_command "$secret" "$secret")"
     fi
-    application_users
-    [ "$(agent_setting ENABLE_AUTH)" != true ] || more=', autoEnable: true'
+    users=$(generated_setting users)
+    [ "$(agent_setting ENABLE_AUTH)" != true ] || more="$more, autoEnable: true"
     jwt_values
-    say "auth: {enabled: true, user: ${user:-root}, existingSecret: $secret, existingSecretKey: $key$more$users_value}"
+    say "auth: {enabled: true, user: ${user:-root}, $more${users:+, users: $users}}"
 }

@@ -50,6 +50,9 @@ paths() {
 facts {.metadata.namespace}|{.spec.serviceName}|{.spec.replicas}|{.spec.ordinals.start}|{.spec.volumeClaimTemplates[0].metadata.name}|{.spec.volumeClaimTemplates[0].spec.resources.requests.storage}|{.spec.volumeClaimTemplates[0].spec.storageClassName}
 wal {.spec.volumeClaimTemplates[?(@.metadata.name=="wal")].spec.resources.requests.storage}
 chart {.metadata.annotations.etcd-usher\\.io/replica-count}
+release {.metadata.annotations.meta\\.helm\\.sh/release-name}
+domains {.spec.template.spec.topologySpreadConstraints[*].minDomains}
+secrets {.spec..secretName} {.spec..secret.name} {.spec..secretRef.name} {.spec..secretKeyRef.name} {.spec.template.spec.imagePullSecrets[*].name}
 agent {range $usher.env[*]}{.name}={.value}{"\n"}{end}
 hook {$usher.lifecycle.postStart.exec.command[1]}
 resources {$own.resources}

@@ -14,7 +14,7 @@ CHANGES, = charts.read_yaml(Path(__file__).with_name("value-changes.yaml"))
 TOOLS = ("helm3", "helm4", "kubectl")
 RELEASED = "402abd4c"
 # Values that an upgrade cannot change, and values that do not affect the StatefulSet.
-NOT_CHANGED = ("nameOverride", "fullnameOverride", "podManagementPolicy", "persistence", "service", "join.deferStart",
+NOT_CHANGED = ("nameOverride", "fullnameOverride", "podManagementPolicy", "persistence", "service", "join.deferStart", "join.copiedSecrets", "join.peerFrom",
                "scaledBy", "checkUpgrade", "extraObjects", "rbac", "serviceAccount.annotations", "tls.extraHosts", "tls.publishCa", "tls.certManager",
                "metrics.podMonitor", "metrics.serviceMonitor", "metrics.prometheusRule", "metrics.grafanaDashboard", "restoreTest", "networkPolicy",
                "podDisruptionBudget", "test")

@@ -1,11 +1,13 @@
 {{- include "etcd.prepare" . }}
 {{- /* Secrets are generated in the cluster, and never by a template: without `lookup`, as under Argo CD, each render would replace them. */}}
 {{- define "etcd.secretsArgs" -}}
+{{- if not (and .Values.join.copiedSecrets .Values.join.endpoints) }}
 {{- if include "etcd.generatesPassword" . }}
 - --password-secret={{ include "etcd.authSecret" . }}
 {{- end }}
 {{- if include "etcd.generatesJwtKey" . }}
 - --jwt-secret={{ include "etcd.jwtSecret" . }}
+{{- end }}
 {{- end }}
 {{- $certificates := include "etcd.generatedCertificates" . | fromYaml }}
 {{- range $which, $secret := $certificates }}

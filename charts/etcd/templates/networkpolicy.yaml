@@ -24,7 +24,7 @@ spec:
       {{- with .Values.networkPolicy.clientFrom }}
       from: {{- tpl (toYaml .) $ | nindent 8 }}
       {{- end }}
-    {{- with .Values.networkPolicy.peerFrom }}
+    {{- with concat .Values.networkPolicy.peerFrom (ternary list .Values.join.peerFrom (empty .Values.join.endpoints)) }}
     # Another site also reads the member list, and its agents coordinate restarts with these.
     - ports:
         {{- range $port := list "peer" "client" "usher" }}

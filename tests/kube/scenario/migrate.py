@@ -19,7 +19,7 @@ def migrate(scenario):
     assert source.ends(), f"the source still runs the members {list(source.pods())}"
     scenario.site = target
 
-    del target.values["join"], target.values["networkPolicy"]["peerFrom"]
+    del target.values["join"]
     target.roll_out()
     source.run(f"kubectl delete networkpolicy {source.name}-migration")
     source.run("helm uninstall etcd")
