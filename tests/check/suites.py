@@ -49,8 +49,9 @@ PODS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/packages"
 ON_ETCD = "tests/run-pytest -n 4 --dist loadgroup"
 ON_PODS = "tests/run-pytest --durations=0 --durations-min=5"
 LONG_SCENARIO, OTHER_KUBERNETES = "tests/kube/test_long_scenario.py", "tests/kube/test_kubernetes_versions.py"
+LIFECYCLE = "tests/kube/test_guide_lifecycle.py"
 GUIDES_COVERED = "tests/kube/test_guides_covered.py"  # reads the test files of other directories, which are not among the inputs in PODS
-POD_TESTS = f"tests/kube --ignore={LONG_SCENARIO} --ignore={OTHER_KUBERNETES} --ignore={GUIDES_COVERED}"
+POD_TESTS = f"tests/kube --ignore={LONG_SCENARIO} --ignore={LIFECYCLE} --ignore={OTHER_KUBERNETES} --ignore={GUIDES_COVERED}"
 
 
 def split(name, count, kind, inputs, variable, command):
@@ -85,6 +86,7 @@ CHECK = {
         Suite("packages", Kind.CLUSTER, EVERYTHING, f"{ON_ETCD} -m 'not extended' tests/packages"),
     ],
     **own_parts(Suite("scenario", Kind.PODS, PODS, f"{ON_PODS} {LONG_SCENARIO}")),
+    **own_parts(Suite("lifecycle", Kind.PODS, PODS, f"{ON_PODS} {LIFECYCLE}")),
     "charts": [
         Suite("charts", Kind.PODS, CHARTS, "make test-charts"),
         Suite("guides-covered", Kind.PODS, EVERYTHING, f"{ON_PODS} {GUIDES_COVERED}"),

@@ -36,7 +36,7 @@ def pytest_configure(config):
 @pytest.hookimpl(trylast=True)  # after -m has left out the extended tests
 def pytest_collection_modifyitems(items):
     if IS_SAMPLE:
-        slow = [item for item in items if item.get_closest_marker("slow") and item.path.stem != "test_long_scenario"]
+        slow = [item for item in items if item.get_closest_marker("slow") and item.path.stem not in ("test_long_scenario", "test_guide_lifecycle")]
         chosen = slow[int(SLOW_SCENARIO) % len(slow)] if SLOW_SCENARIO and slow else None
         items[:] = [item for item in items if item is chosen or not item.get_closest_marker("slow")]
         if chosen:

@@ -3,6 +3,7 @@
 A block is known by where it stands, as "heading / words in bold at the start of the paragraph before it", such as
 "3. Install the target as joiners / Back". ```sh is run, ```yaml that begins with `# NAME.yaml` is written to that file, and ```text is
 what the block before it prints: each of its lines must be found again, with other numbers, and "..." stands for anything.
+```yaml that begins with `# Merge into NAME.yaml` or `# Remove from NAME.yaml` edits that file, before the commands at the same place run.
 """
 import json
 import os
@@ -36,6 +37,7 @@ NOT_RUN = {  # blocks that no test runs as they stand, and why
     ("README.md", "Try it"): "make's own families, not a cluster's commands: .ci and `make check` run them",
 }
 TOOLS = ("kubectl", "helm", "etcdctl", "etcdutl")
+EDIT = re.compile(r"# (Merge into|Remove from) (\S+)")
 LIMIT_S = 600  # for one block
 QUESTION = re.compile(rb'\[y/N\] |Type "?yes"?[a-z ]*: ')  # the plugin's confirmation, and the agent's
 
@@ -45,6 +47,7 @@ class Block:
     where: str
     lines: list = field(default_factory=list)
     shown: list = field(default_factory=list)
+    edit: str = ""
 
     def commands(self):
         """Whole commands: a line that ends with a backslash goes on in the next."""
@@ -74,7 +77,10 @@ class Guide:
                 last.shown.append(line)
             elif inside and kind == "yaml":
                 name = name or line.removeprefix("# ")
-                self.files[name] = self.files.get(name, "") + line + "\n"
+                if EDIT.match(f"# {name}"):
+                    self._block(heading, part).edit += line + "\n"
+                else:
+                    self.files[name] = self.files.get(name, "") + line + "\n"
             elif line.startswith("#"):
                 heading, part = line.lstrip("# "), ""
             elif was_blank and (bold := re.match(r"\*\*(.+?)\*\*", line)):
@@ -99,6 +105,16 @@ class Guide:
 def allow_shared_nodes(values):
     """The labs of the guides have one node. test_nodes.py installs the production values unchanged."""
     values.write_text(values.read_text(encoding="utf-8").replace("separateNodes: auto", "separateNodes: preferred"), encoding="utf-8")
+
+
+def merged(values, changes):
+    if not isinstance(values, dict) or not isinstance(changes, dict):
+        return changes
+    return values | {key: merged(values.get(key), change) for key, change in changes.items()}
+
+
+def merge_into(path, changes):
+    path.write_text(yaml.safe_dump(merged(yaml.safe_load(path.read_text()), changes)))
 
 
 def run_answering(command, answer, timeout, **options):
@@ -130,6 +146,7 @@ class Walk:
     """One person who follows a guide: a folder with a copy of the tree's charts, a kubeconfig, words for the guide's own words."""
 
     ran = {}  # (guide, block) -> how often, in this session
+    bash = ("bash", "-euo", "pipefail")
 
     def __init__(self, guide, folder, env, words, limit=LIMIT_S):
         self.guide, self.folder, self.env, self.words, self.limit = Guide(guide), Path(folder), env, words, limit
@@ -150,10 +167,25 @@ class Walk:
         return text
 
     def shell(self, text, answer=None):
-        command, options = ["bash", "-euo", "pipefail", "-c", text], {"cwd": self.folder, "env": {**os.environ, **self.env}, "timeout": self.limit}
+        command, options = [*self.bash, "-c", text], {"cwd": self.folder, "env": {**os.environ, **self.env}, "timeout": self.limit}
         if answer is not None:
             return run_answering(command, answer, **options)
         return subprocess.run(command, capture_output=True, text=True, check=False, **options)
+
+    def save_values(self):
+        """What docs/kubernetes.md advises for a release that was installed without a values file."""
+        done = self.shell("helm get values etcd -o yaml >values.yaml")
+        assert done.returncode == 0, done.stderr
+        merge_into(self.folder / "values.yaml", {"scaledBy": "kubectl"})
+
+    def edit(self, where):
+        if text := self.filled(self.guide.block(where).edit):
+            verb, name = EDIT.match(text).groups()
+            path, changes = self.folder / name, yaml.safe_load(text)
+            if verb == "Merge into":
+                merge_into(path, changes)
+            else:
+                path.write_text(yaml.safe_dump({key: value for key, value in yaml.safe_load(path.read_text()).items() if key not in changes}))
 
     def run(self, where, wait_s=0, answer=None, **words):
         """All lines of the block, each by the shell of a person: an exit status other than 0 fails, and so does what is shown and not seen.
@@ -162,6 +194,7 @@ class Walk:
         self.words.update(words)
         block = self.guide.block(where)
         print(f"\n== {self.guide.name}: {where}")
+        self.edit(where)
         text = self.filled("\n".join(block.lines))
         left = [word for word in self.guide.words if re.search(rf"(?<![A-Z_-]){word}(?![A-Z_]|-[A-Z])", text)]
         assert not left, f"nothing was put in the place of {left} in: {text}"

@@ -144,6 +144,9 @@ class Release:
             assert condition(), f"no longer: {what}"
             time.sleep(0.5)
 
+    def host(self, pod):
+        return self.pods()[pod]["status"]["podIP"]
+
     def address(self, pod):
         return client_address(self.pods()[pod])
 

@@ -37,6 +37,7 @@ spec:
               fi
               exec etcd "--name=$HOSTNAME" --data-dir=/var/lib/etcd/data --listen-peer-urls=http://0.0.0.0:2380 --listen-client-urls=http://0.0.0.0:2379 \
                   "--advertise-client-urls=http://$HOSTNAME.$domain:2379" "--initial-advertise-peer-urls=$peer" "--initial-cluster=$list" "--initial-cluster-state=$state"
+          env: [{name: ETCD_AUTO_COMPACTION_RETENTION, value: 1h}]
           ports: [{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}]
           volumeMounts: [{name: data, mountPath: /var/lib/etcd}]
   volumeClaimTemplates:

@@ -23,6 +23,7 @@ def start(town, namespace, folder, values=""):
     walk = guides.Walk(GUIDE, folder, guides.kubeconfig(folder / "kubeconfig", namespace, town=town), {"APP_NAMESPACE": "default"})
     walk.env["PATH"] = f"{ROOT / 'plugin'}:{walk.env['PATH']}"
     notes = type_line(walk, f"helm install etcd charts/etcd {IMAGE} {values}")
+    walk.save_values()
     release = Release(town, namespace).wait_ready(3)
     run_client_pod(walk, notes)
     return walk, release
@@ -102,9 +103,10 @@ def test_from_the_production_values(town, namespace, tmp_path):
 
 
 def test_a_migration_with_production_values(town, namespace, tmp_path):
-    walk, source = start(town, namespace, tmp_path, "-f charts/etcd/values-production.yaml -f users.yaml")
+    walk, source = start(town, namespace, tmp_path, "-f charts/etcd/values-production.yaml")
+    walk.run("1. Add the user")
     walk.run("3. Give the Secret to the application")
-    type_line(walk, "kubectl usher values --from town --to town >east.yaml")
+    type_line(walk, "kubectl usher values --from town --to town --values values.yaml >east.yaml")
     for command in re.findall(r"^#   (.*)", (tmp_path / "east.yaml").read_text(), re.M):
         type_line(walk, command)
     type_line(walk, "helm install etcd-b charts/etcd -f east.yaml")

@@ -1,5 +1,4 @@
 """docs/from-bitnami.md, typed as it stands: out of a chart whose scripts add each member anew that finds itself in no list, inside one namespace."""
-import re
 import time
 from pathlib import Path
 
@@ -20,7 +19,7 @@ def walk(town, tmp_path):
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/kubectl-usher").symlink_to(ROOT / "plugin/kubectl-usher")
     env["PATH"] = f"{tmp_path / 'bin'}:{env['PATH']}"
-    yield guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": space, "OLD": "db-etcd", "VERSION": "v3.6.18", "YOUR": "ghcr.io/etcd-usher"})
+    yield guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": space, "OLD": "db-etcd", "YOUR": "ghcr.io/etcd-usher"})
     town.kubectl("delete", "namespace", space, "--wait=false")
 
 
@@ -35,13 +34,15 @@ def test_the_guide(town, walk):
     old = old_set(town, walk)
     new = Release(town, old.namespace)
     writer = new.write([old])
-    walk.run("Install the target")
+    walk.run("Install the target / Generate")
+    walk.run("Install the target / Install")
     walk.run("Migrate")
     assert voters(old) == 6
     walk.run("Migrate / Redirect the Service")
     new.check(3, writer)
     assert old.ends()
     assert_no_outage(writer)
+    assert "--auto-compaction-retention=1h" in new.pods()["etcd-0"]["spec"]["containers"][0]["command"]
     wanted = {pod["status"]["podIP"] for pod in new.pods().values()}
     town.wait(lambda: addresses(old) == wanted, f"the Service db-etcd leads to {wanted}", 30)
     print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, longest gap {writer.longest_gap:.1f} s")
@@ -56,13 +57,13 @@ def test_with_a_password(town, walk):
     for words in (("put", "key", "value"), ("user", "add", "root:pass word"), ("user", "grant-role", "root", "root"), ("auth", "enable")):
         old.kubectl(*etcdctl, *words)
     old.kubectl("create", "secret", "generic", "db-etcd", "--from-literal=etcd-root-password=pass word")
+    walk.run("Install the target / Generate")
     walk.run("Install the target / With authentication")
-    flags = re.search(r"add `(--set auth[^`]+)`", walk.guide.text).group(1)
-    walk.guide.block("Install the target").lines[0] += f" {flags}"
-    walk.run("Install the target")
+    walk.run("Install the target / Install")
     done = walk.shell(walk.filled("kubectl usher migrate -n NAMESPACE --from-set OLD --to-set etcd --clients=moved --snapshot=none"))
     print(done.stdout, done.stderr)
     assert done.returncode == 0 and "pass word" not in done.stdout + done.stderr
+    walk.run("Migrate / Detach the target")
     new = Release(town, old.namespace)
     said = new.kubectl("exec", "etcd-0", "-c", "etcd", "--", "etcdctl", "--user=root:pass word", "get", "key", "--print-value-only")
     assert said.strip() == "value" and len(new.ready()) == 3 and old.ends()

@@ -91,9 +91,11 @@ def test_the_ca_is_rotated(cluster, is_first):
     with cluster.writing("rotate the CA with cert-manager"):
         walk.run("Rotate the CA with cert-manager / Create the new CA")
         for step in ("Create the new CA", "Switch the issuer", "Distrust the old CA"):
+            walk.edit(f"{HEADING} / {step}")
             done = cluster.shell(walk.filled("\n".join(walk.guide.block(f"{HEADING} / {step}").lines)))
             assert done.returncode != 0, f"{step} ran too early"
             assert step != "Switch the issuer" or "not trusted by etcd-0, etcd-1, etcd-2" in done.stderr, done.stderr
+        walk.save_values()
         old_client = connect(cluster, "rotation/both.crt")
         walk.run("Rotate the CA with cert-manager / Trust both CAs")
         walk.run("Rotate the CA with cert-manager / Switch the issuer")

@@ -6,12 +6,11 @@ import time
 
 import guides
 import pytest
-import yaml
-from bed.bed import etcd_binary, etcd_release
+from bed.bed import etcd_release
 from bed.releases import programs_of
 from counting_writer import CountingWriter
 from lab.config import STORAGE_CLASS
-from lab.image import etcd_image, usher_image
+from lab.image import usher_image
 from release import ROOT, Release, assert_no_outage, call, claims, client
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
@@ -37,14 +36,9 @@ class Cluster:
 
     def install(self, settings):
         self.type(f"helm install etcd charts/etcd -f charts/etcd/values-production.yaml --set {settings}")
+        self.guide(TLS).save_values()
         self.release.wait_ready(3)
         return self
-
-    def save_values(self, edit):
-        """Writes values.yaml: the release's values, changed by `edit`."""
-        values = json.loads(self.shell("helm get values etcd -o json").stdout)
-        edit(values)
-        (self.folder / "values.yaml").write_text(json.dumps(values))
 
     def use_generated_credentials(self):
         (self.folder / "ca.crt").write_text(self.secret("etcd-ca", "ca.crt"))
@@ -124,54 +118,6 @@ def test_a_plaintext_cluster_is_secured(cluster):
             call(address, "/v3/maintenance/status")
 
 
-def test_a_default_install_is_taken_to_production(cluster):
-    walk, release = cluster.guide(TLS, VALUES="values.yaml"), cluster.release
-    cluster.type("helm install etcd charts/etcd")
-    members = release.wait_ready(3).ids()
-    values = yaml.safe_load(guides.Guide("docs/production.md").files["production.yaml"]) | {"separateNodes": "preferred"}
-    del values["usher"]["image"], values["snapshots"], values["restoreTest"], values["metrics"]  # these need a registry, a bucket and CRDs
-    (cluster.folder / "values.yaml").write_text(json.dumps(values))
-    assert cluster.shell("helm upgrade etcd charts/etcd -f values.yaml").returncode != 0
-    with cluster.writing("go to production"):
-        walk.run("Take a default install to production / Serve old and new clients")
-        cluster.use_generated_credentials()
-        walk.run("Take a default install to production / Require TLS and a login")
-    assert cluster.urls("peerURLs") == cluster.urls("clientURLs") == {"https"} and release.ids() == members
-    login = {"name": "shop", "password": cluster.secret("etcd-user-shop", "ETCDCTL_PASSWORD")}
-    assert client.post(release.address("etcd-0"), "/v3/auth/authenticate", login, 20)["token"]
-
-
-def test_the_ca_is_rotated(cluster):
-    def refusal(phase):
-        done = cluster.shell(f"kubectl usher rotate-ca {phase} --yes")
-        assert done.returncode == 3, done
-        return done.stderr
-
-    def set_partition(ordinal):
-        release.kubectl("patch", "statefulset", "etcd", "-p", json.dumps({"spec": {"updateStrategy": {"rollingUpdate": {"partition": ordinal}}}}))
-    walk, release = cluster.guide(TLS), cluster.release
-    old = cluster.install("auth.users[0].name=shop,auth.users[0].read[0]=/shop/").use_generated_credentials().secret("etcd-ca", "ca.crt")
-    with cluster.writing("rotate the CA"):
-        assert "rotate-ca trust" in refusal("sign")
-        set_partition(1)
-        assert "partition" in cluster.shell("kubectl usher rotate-ca trust --yes").stderr
-        assert "1 of the pods" in refusal("sign")
-        set_partition(0)
-        restarted = release.uids()["etcd-2"]
-        walk.run("Rotate the CA / Trust a new CA", answer="y")
-        assert release.uids()["etcd-2"] == restarted
-        assert cluster.secret("etcd-user-shop", "ca.crt").count("BEGIN") == 2
-        cluster.use_generated_credentials()
-        walk.run("Rotate the CA / Sign with the new CA", answer="y")
-        walk.run("Rotate the CA / Distrust the old CA", answer="y")
-        cluster.use_generated_credentials()
-    assert old not in cluster.secret("etcd-peer-tls", "ca.crt")
-    pods = release.uids()
-    cluster.type("kubectl usher rotate-ca finish --yes && helm upgrade etcd charts/etcd --reuse-values")
-    assert release.wait_rolled().uids() == pods
-    release.scale(4).check(4)
-
-
 def test_the_ca_is_rotated_by_hand(cluster):
     walk = cluster.guide("docs/rotate-manually.md")
     cluster.install("replicaCount=3").use_generated_credentials()
@@ -199,7 +145,7 @@ def test_the_ca_is_rotated_by_hand(cluster):
 
 
 def test_volumes_grow_and_members_are_replaced(cluster):
-    walk, release = cluster.guide(STORAGE, SIZE="16Gi", VALUES="values.yaml", CLASS="faster"), cluster.release
+    walk, release = cluster.guide(STORAGE, SIZE="16Gi", CLASS="faster"), cluster.release
     release.kubectl("apply", "-f", "-", input=json.dumps({**STORAGE_CLASS, "metadata": {"name": "faster"}}))
     cluster.install("persistence.retentionPolicy.whenDeleted=Delete,persistence.retentionPolicy.whenScaled=Retain").use_generated_credentials()
 
@@ -207,7 +153,6 @@ def test_volumes_grow_and_members_are_replaced(cluster):
     pods = release.uids()
     with cluster.writing("grow the volumes"):
         assert cluster.shell("kubectl usher grow 1Gi --yes").returncode == 3
-        cluster.save_values(lambda values: values["persistence"].update(size="16Gi"))
         walk.run("Grow the volumes", answer="y")
         walk.run("Grow the volumes", answer="y")  # as after an interruption
     assert release.uids() == pods
@@ -224,19 +169,6 @@ def test_volumes_grow_and_members_are_replaced(cluster):
         walk.run("Change the storage class", answer="y")
     volumes = [(claim["spec"]["storageClassName"], claim["status"]["capacity"]["storage"]) for claim in claims(release).values()]
     assert volumes == [("faster", "16Gi")] * 3
-
-
-def test_etcd_is_upgraded_by_a_minor_version(cluster, town, tmp_path):
-    old, new = etcd_release("3.5"), etcd_release("3.6")
-    town.load_image(etcd_image(etcd_binary("3.5"), town.bin / "etcdctl", f"gcr.io/etcd-development/etcd:v{old}", into=tmp_path))
-    walk, release = cluster.guide(UPGRADES, VERSION=f"v{new}"), cluster.release
-    cluster.install(f"image.tag=v{old}").use_generated_credentials()
-    members = release.ids()
-    cluster.refuses("image.tag=v3.7.0", "Upgrade etcd")
-    with cluster.writing("upgrade etcd"):
-        walk.run("Upgrade etcd")
-    assert {call(address, "/v3/maintenance/status")["version"] for address in release.addresses()} == {new}
-    assert release.ids() == members
 
 
 def agent_images(release):

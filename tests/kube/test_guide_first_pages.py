@@ -41,23 +41,6 @@ def test_readme(town, namespace, env, tmp_path):
     assert f"{REGISTRY}/etcd-usher:" in json.dumps(stateful_set["spec"]["template"]["spec"]["initContainers"])
 
 
-def leaves(values, path=()):
-    """Maps the path of each value to that value."""
-    if not isinstance(values, dict):
-        return {path: values}
-    return {name: leaf for key, value in values.items() for name, leaf in leaves(value, (*path, key)).items()}
-
-
-def test_the_checklist_has_the_production_values():
-    """The checklist is for a new cluster, so it spells out what `auto` means for one."""
-    checklist = leaves(yaml.safe_load(guides.Guide(CHECKLIST).files["production.yaml"]))
-    production = leaves(yaml.safe_load((ROOT / "charts/etcd/values-production.yaml").read_text(encoding="utf-8")))
-    production.update({("separateNodes",): "required", ("auth", "jwt", "enabled"): True})
-    if ("usher", "shrinkAt") in production:
-        production["usher", "defragAt"] = production.pop(("usher", "shrinkAt"))
-    assert {path: checklist.get(path) for path in production} == production
-
-
 def add_prometheus_kinds(lab):
     for kind in ("PrometheusRule", "PodMonitor"):
         lab.kubectl("apply", "-f", "-", input=json.dumps(prometheus_kind(kind)))
@@ -72,9 +55,9 @@ def test_production_checklist(town, namespace, env, s3_url, tmp_path):  # noqa: 
     walk = guides.Walk(CHECKLIST, tmp_path, env, words)
     walk.run("Create the backup key")
     main_key, test_key = re.findall(r"age1\w+", walk.said)
-    walk = guides.Walk(CHECKLIST, tmp_path, env, {**words, "PUBLIC_KEY": main_key, "TEST_KEY": test_key})
-    values = tmp_path / "production.yaml"
-    values.write_text(values.read_text().replace("separateNodes: required", "separateNodes: preferred"))  # the lab has one node
+    walk.run("Write the values")
+    walk.run("Write the values / Add your own values", PUBLIC_KEY=main_key, TEST_KEY=test_key)
+    guides.merge_into(tmp_path / "values.yaml", {"separateNodes": "preferred"})  # the lab has one node
     release = Release(town, namespace, plain=True)
 
     walk.run("Install")

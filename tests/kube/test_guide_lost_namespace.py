@@ -3,10 +3,9 @@
 Everything that is typed comes from the guide, or from what a command printed. Run with -s to see it, and the times.
 """
 import base64
-import itertools
 import json
 import re
-import threading
+import shutil
 import time
 
 import guides
@@ -17,7 +16,6 @@ from test_disaster import KEY, s3_url  # noqa: F401
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
 GUIDE, LOCATION = "docs/disaster-recovery.md", "s3://backups/prod"
-VALUES = "charts/etcd/values-production.yaml,values.yaml"
 
 
 def etcdctl(release, *words):
@@ -29,11 +27,14 @@ def password(release):
     return base64.b64decode(release.lab.get("secret", "etcd-auth", "-n", release.namespace)["data"]["password"])
 
 
+def write_values(walk, own):
+    shutil.copy(walk.folder / "charts/etcd/values-production.yaml", walk.folder / "values.yaml")
+    guides.merge_into(walk.folder / "values.yaml", own)
+
+
 def install(release, walk, *flags):
     """With the values alone, as a GitOps tool does."""
-    chart = walk.folder / "charts/etcd"
-    release.lab.helm("install", "etcd", chart, "-n", release.namespace, "-f", chart / "values-production.yaml",
-                     "-f", walk.folder / "values.yaml", *flags)
+    release.lab.helm("install", "etcd", walk.folder / "charts/etcd", "-n", release.namespace, "-f", walk.folder / "values.yaml", *flags)
 
 
 def wait_for_auth(release):
@@ -81,11 +82,10 @@ def check_recovered(release, walk, lost, keys):
 def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
     env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
     env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
-    walk = guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": namespace, "CREDENTIALS": "s3.env", "VALUES": VALUES,
-                                              "LOCATION": LOCATION})
+    walk = guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": namespace, "CREDENTIALS": "s3.env", "LOCATION": LOCATION})
     (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
     backups = {"to": LOCATION, "s3": {"endpoint": s3_url, "secretName": "etcd-backup"}}
-    (tmp_path / "values.yaml").write_text(json.dumps({"snapshots": backups}))
+    write_values(walk, {"snapshots": backups})
     release = Release(town, namespace)
     release.kubectl("create", "secret", "generic", "etcd-backup", f"--from-env-file={tmp_path / 's3.env'}")
     install(release, walk)
@@ -109,87 +109,48 @@ def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):  # noqa: F811
     check_recovered(release, walk, lost, ["a", "b"])
 
     lost = lose_namespace(release, walk, "c")
-    install(release, walk, "--set", f"restore.from={LOCATION}")
+    install(release, walk, "--set", "restore.resetRootPassword=false")
     town.wait(lambda: "restore.resetRootPassword" in release.log("etcd-0"), "the log names the value", 180, 1)
     print(release.log("etcd-0").splitlines()[-1])
     walk.run("Without GitOps / If the pods do not become ready")
     check_recovered(release, walk, lost, ["a", "b", "c"])
 
 
-def keys_of(release):
-    return set(etcdctl(release, "get", "--prefix", "", "--keys-only").split())
-
-
-def write_until_it_fails(release, acknowledged):
-    """etcd's image has no shell, so each write is one `kubectl exec`."""
-    for number in itertools.count():
-        key = f"key-{number}"
-        if "OK" not in release.kubectl("exec", f"etcd-{number % 3}", "-c", "etcd", "--", "etcdctl", "put", key, "kept", check=False):
-            return
-        acknowledged.add(key)
-
-
-def test_a_rehearsal_and_a_recovery_with_everything_that_we_recommend(town, namespace, s3_url, tmp_path):  # noqa: F811
+@pytest.mark.parametrize("is_production", [True, False], ids=["production", "defaults"])
+def test_a_rehearsal_has_only_the_values_of_the_release(town, namespace, s3_url, tmp_path, is_production):  # noqa: F811
     env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
     env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
-    words = {"CREDENTIALS": "s3.env", "VALUES": VALUES, "LOCATION": LOCATION, "KEY_FILE": "backup.key"}
-    rehearsal = guides.Walk("docs/restore.md", tmp_path, env, {**words, "REHEARSAL": f"{namespace}-copy"})
-    walk = guides.Walk("docs/disaster-recovery.md", tmp_path, env, {**words, "NAMESPACE": namespace})
+    words = {"CREDENTIALS": "s3.env", "VALUES": "values.yaml", "LOCATION": LOCATION, "KEY_FILE": "backup.key", "REHEARSAL": f"{namespace}-copy"}
+    walk = guides.Walk("docs/restore.md", tmp_path, env, words)
     (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
     recipient = walk.shell("age-keygen -o backup.key 2>/dev/null; age-keygen -y backup.key").stdout.strip()
     backups = {"to": LOCATION, "changes": "10s", "at": "02:30", "recipients": [recipient], "s3": {"endpoint": s3_url, "secretName": "etcd-backup"}}
-    (tmp_path / "values.yaml").write_text(json.dumps({"snapshots": backups, "auth": {"users": [{"name": "shop", "readWrite": ["/shop/"]}]}}))
     release = Release(town, namespace)
     release.kubectl("create", "secret", "generic", "etcd-backup", f"--from-env-file={tmp_path / 's3.env'}")
-    install(release, walk)
-    wait_for_auth(release)
+    if is_production:
+        write_values(walk, {"snapshots": backups, "auth": {"users": [{"name": "shop", "readWrite": ["/shop/"]}]}})
+        install(release, walk)
+        wait_for_auth(release)
+    else:
+        (tmp_path / "values.yaml").write_text(json.dumps({"snapshots": backups}))
+        install(release, walk, "--wait")
     revision = json.loads(etcdctl(release, "put", "first", "kept", "-w", "json"))["header"]["revision"]
     town.wait(lambda: f"restorable up to revision {revision}" in walk.shell("kubectl usher status").stdout, "the write is uploaded", 120, 2)
 
-    rehearse(rehearsal)
-    assert re.search(r'"Count" : 1\b', rehearsal.said)
-    listed = walk.shell(f"kubectl exec etcd-0 -c usher -- etcd-usher snapshot {LOCATION} --list --output=json").stdout
-    assert {entry["cluster"] for entry in json.loads(listed)["snapshots"]} == {f"{cluster_id(release):x}"}
-    end_rehearsal(rehearsal)
-
-    acknowledged = {"first"}
-    writer = threading.Thread(target=write_until_it_fails, args=(release, acknowledged))
-    writer.start()
-    town.wait(lambda: len(acknowledged) > 10, "writes", 60, 0.5)
-    delete_namespace(town, namespace)
-    writer.join()
-    recover_encrypted(walk)
-    release.wait_ready(3)
-    print(f"{len(acknowledged)} writes were acknowledged")
-    assert acknowledged - keys_of(release) == set()
-    town.wait(lambda: "verified" in (status := walk.shell("kubectl usher status").stdout) and "unverified" not in status, "its own backup", 120, 2)
-    assert "two clusters" not in walk.shell("kubectl usher status").stdout
-
-
-def rehearse(walk):
-    assert walk.guide.name == "docs/restore.md"
     walk.run("Rehearse a restore / Prepare")
     walk.run("Rehearse a restore / Install")
-    walk.run("Rehearse a restore / Check")
-
-
-def end_rehearsal(walk):
-    assert walk.guide.name == "docs/restore.md"
+    assert re.search(r'"Count" : 1\b', walk.run("Rehearse a restore / Check"))
+    assert ("https:" in etcdctl(Release(town, words["REHEARSAL"]), "member", "list")) == is_production
+    listed = walk.shell(f"kubectl exec etcd-0 -c usher -- etcd-usher snapshot {LOCATION} --list --output=json").stdout
+    assert {entry["cluster"] for entry in json.loads(listed)["snapshots"]} == {f"{cluster_id(release):x}"}
     walk.run("Rehearse a restore / Delete")
-
-
-def recover_encrypted(walk):
-    assert walk.guide.name == GUIDE
-    walk.run("Without GitOps / Prepare")
-    walk.run("Without GitOps / If the backups are encrypted")
-    walk.run("Without GitOps / Install")
 
 
 def test_backups_are_added_to_a_running_release(town, namespace, s3_url, tmp_path):  # noqa: F811
     env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
     walk = guides.Walk("docs/backup-restore.md", tmp_path, env, {"CREDENTIALS": "s3.env", "LOCATION": LOCATION})
     (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
-    (tmp_path / "values.yaml").write_text(json.dumps({"snapshots": {"s3": {"endpoint": s3_url}}}))
+    write_values(walk, {"snapshots": {"s3": {"endpoint": s3_url}}})
     release = Release(town, namespace)
     install(release, walk)
     wait_for_auth(release)

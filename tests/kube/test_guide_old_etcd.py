@@ -113,6 +113,7 @@ def test_the_page(town, machines, tmp_path):
     writer.addresses = release.addresses_now()
     walk.run("Remove the old members")
     walk.run("Upgrade to a current version")
+    walk.run("Upgrade to a current version / Then upgrade to 3.6")
     writer.stop()
     release.check(3)
     assert {call(address, "/v3/maintenance/status")["version"] for address in release.addresses()} == {"3.6.18"}

@@ -13,8 +13,8 @@ def test_enable_and_run_the_restore_test(town, namespace, env, s3_url, tmp_path)
     walk, release = guides.Walk("docs/restore-test.md", tmp_path, env, {}), Release(town, namespace, plain=True)
     release.kubectl("create", "secret", "generic", "s3", f"--from-literal=AWS_ACCESS_KEY_ID={KEY[0]}", f"--from-literal=AWS_SECRET_ACCESS_KEY={KEY[1]}")
     snapshots = {"to": "s3://backups/tested", "changes": "1s", "s3": {"secretName": "s3", "endpoint": s3_url}}
-    (tmp_path / "values.json").write_text(json.dumps({"replicaCount": 1, "snapshots": snapshots, "persistence": {"wal": {"enabled": True}}}))
-    assert walk.shell("helm install etcd charts/etcd -f values.json --wait").returncode == 0
+    (tmp_path / "values.yaml").write_text(json.dumps({"replicaCount": 1, "snapshots": snapshots, "persistence": {"wal": {"enabled": True}}}))
+    assert walk.shell("helm install etcd charts/etcd -f values.yaml --wait").returncode == 0
     release.kubectl("exec", "etcd-0", "-c", "etcd", "--", "etcdctl", "put", "first", "kept")
     town.wait(lambda: "restorable up to revision 2" in walk.shell("kubectl usher status").stdout, "the write is uploaded", 120, 2)
     member = release.pods()["etcd-0"]["metadata"]["uid"]

@@ -16,7 +16,8 @@ PODS = ("etcd-0", "etcd-1", "etcd-2")
 def cluster(town, namespace, tmp_path):
     cluster = Cluster(town, namespace, tmp_path)
     cluster.run = Shell(town, namespace, tmp_path).run
-    cluster.guide(STORAGE, YOUR="ghcr.io/etcd-usher", CLASS=STORAGE_CLASS["metadata"]["name"]).run("Use a separate WAL volume")
+    cluster.type("cp charts/etcd/values-production.yaml values.yaml")
+    cluster.guide(STORAGE, CLASS=STORAGE_CLASS["metadata"]["name"]).run("Use a separate WAL volume")
     cluster.release.wait_ready(3)
     cluster.use_generated_credentials()
     town.wait(lambda: cluster.release.events("AuthEnabled"), "authentication is enabled", 120, 1)

@@ -143,6 +143,7 @@ def test_looking_and_alerts(follow):
         release.lab.kubectl("apply", "-f", "-", input=json.dumps(prometheus_kind(kind)))
         release.lab.wait(lambda kind=kind: f"{kind.lower()}s" in release.lab.kubectl("api-resources", "-o", "name"), f"the kind {kind}", 60)
     before, uids = release.ids(), release.uids()
+    walk.save_values()
     walk.run("Alerts")
     release.lab.wait(lambda: not set(uids.values()) & set(release.uids().values()), "all pods were rolled", 180)
     release.check(3)

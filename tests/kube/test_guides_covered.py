@@ -75,7 +75,7 @@ def test_each_word_to_fill_in_is_explained(name):
     capitals -= {"PATH", *(word for word in capitals if word.startswith("USHER_"))}  # variables that a command sets
     capitals -= {"TRUE"}  # OpenSSL's CA:TRUE
     assert capitals <= set(guide.words), f"not in the table of {name}: {capitals - set(guide.words)}"
-    text = "\n".join(line for block in guide.blocks for line in block.lines) + "".join(guide.files.values())
+    text = "\n".join(line for block in guide.blocks for line in block.lines) + "".join([*guide.files.values(), *(block.edit for block in guide.blocks)])
     assert not [word for word in guide.words if word not in text], "the table explains a word that no command has"
 
 
@@ -118,7 +118,10 @@ def commands_in(text):
 
 def with_values(command, text):
     """The command, followed by the values files that it names and that the page shows."""
-    files = dict(re.findall(r"```yaml\n# (\S+)\n(.*?)```", text, re.S))
+    files = dict.fromkeys(re.findall(r"kubectl usher values .*>(\S+\.yaml)", text), "scaledBy: kubectl")
+    if "kubernetes.md#the-values-file" in text:
+        files["values.yaml"] = guides.Guide("docs/kubernetes.md").files["values.yaml"]
+    files.update(re.findall(r"```yaml\n# (\S+)\n(.*?)```", text, re.S))
     return "\n".join([command, *(files.get(name, "") for name in re.findall(r" -f (\S+)", command))])
 
 
@@ -130,6 +133,10 @@ def resetting(text):
     """Only for our chart: the others have no value that keeps the live count, so their pages warn instead."""
     return [command for command in commands_in(text)
             if re.search(OUR_CHART % "upgrade", command) and not re.search(r"scaledBy(=|: )kubectl", with_values(command, text))]
+
+
+def bypassing_the_values_file(text):
+    return [command for command in commands_in(text) if re.search(OUR_CHART % "upgrade", command) and re.search("--reuse-values|--set", command)]
 
 
 def names_an_image(command, text):
@@ -148,7 +155,7 @@ def pulling_the_unowned_name(text):
             + [command for command in commands[:replaced] if re.search(r"kubectl .*apply -[kf] \S*manifests/", command)])
 
 
-@pytest.mark.parametrize("find", [unconfirmed, resetting, pulling_the_unowned_name])
+@pytest.mark.parametrize("find", [unconfirmed, resetting, bypassing_the_values_file, pulling_the_unowned_name])
 def test_each_command_is_safe_to_copy(find):
     assert {"README.md", "charts/etcd/README.md", *guides.ALL} <= set(PAGES)
     found = {name: find((guides.ROOT / name).read_text(encoding="utf-8")) for name in PAGES}
@@ -161,6 +168,7 @@ def test_each_command_is_safe_to_copy(find):
     (unconfirmed, "kubectl exec etcd-0 -- etcd-usher restore x --yes", "kubectl exec -it etcd-0 -- etcd-usher restore x"),
     (resetting, "helm upgrade etcd charts/etcd --set replicaCount=3", "helm upgrade etcd charts/etcd --set scaledBy=kubectl"),
     (resetting, "helm -n a upgrade etcd charts/etcd -f other.yaml", "helm -n a upgrade etcd charts/etcd -f ours.yaml"),
+    (bypassing_the_values_file, "helm upgrade etcd charts/etcd -f ours.yaml --set a=b", "helm upgrade etcd charts/etcd -f ours.yaml"),
     (pulling_the_unowned_name, "helm install etcd charts/etcd -f other.yaml", "helm install etcd charts/etcd -f ours.yaml"),
     (pulling_the_unowned_name, "helm upgrade etcd charts/etcd --set a=b", "helm upgrade etcd charts/etcd --reuse-values"),
     (pulling_the_unowned_name, f"kubectl usher inject --image {UNOWNED}etcd-usher", "kubectl usher inject --image YOUR/etcd-usher"),

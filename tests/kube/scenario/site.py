@@ -57,9 +57,6 @@ class Site(Release):
         client.TLS[:] = [trusting(self.secret("ca", "ca.crt"))]
         client.ROOT_PASSWORD[:] = [self.secret("auth", "password")]
 
-    def host(self, pod):
-        return self.pods()[pod]["status"]["podIP"]
-
 
 def trusting(certificates):
     context = ssl.create_default_context(cadata=certificates)
