@@ -223,15 +223,3 @@ def test_a_changed_template_and_a_pod_without_a_node(pair):
     finally:
         pair.change("scale", "statefulset", "etcd", "--replicas=1")
         pair.real("wait", "--for=delete", "pod/etcd-1", "--timeout=2m")
-
-
-def test_the_kubectl_of_the_kubeadm_guide(api, tmp_path):
-    """The machines of that guide's test have no Kubernetes API, so a script stands in for its two commands."""
-    guide = Path(charts.ROOT, "docs/from-kubeadm.md").read_text()
-    read, write, write_back = re.findall(r"^kubectl .*", guide, re.M)
-    (tmp_path / "kubeadm-config").write_text(stacked := "etcd:\n  local: {}\n")
-    api.kubectl("create", "configmap", "kubeadm-config", "-n", "kube-system", f"--from-literal=ClusterConfiguration={stacked}")
-    script = f"{read}; echo 'etcd: external' >external.yaml; {write} >&2; {read.split('>')[0]}; {write_back} >&2; {read.split('>')[0]}"
-    fake = {"PATH": f"{charts.ROOT}/tests/cluster/bed/machine:{os.environ['PATH']}", "MACHINES": str(tmp_path)}
-    for env in (api.env(), fake):
-        assert charts.output_of("bash", "-euo", "pipefail", "-c", script, env=env, cwd=tmp_path) == f"etcd: external\n{stacked}"

@@ -8,7 +8,7 @@ from bed.client import call, encode, read_keys
 from bed.machines import Machine, Walk, machines_of
 from bed.network import is_possible
 from bed.process import wait_until
-from test_guide_kubeadm import check, names, serves
+from bed.waits import assert_writes_continue
 from test_versions import needs
 
 pytestmark = pytest.mark.guide
@@ -29,6 +29,26 @@ systemctl enable etcd
 """
 
 
+def serves(address):
+    return unless_refused(lambda: call(address, "/v3/kv/range", {"key": "YQ=="}))
+
+
+def names(machine):
+    """The members' names, with learners marked."""
+    members = call(machine.client, "/v3/cluster/member/list", {"linearizable": True})["members"]
+    return sorted(member["name"] + " (learner)" * member.get("isLearner", False) for member in members)
+
+
+def check(members, writer):
+    """Asserts that exactly these machines are voters, and that no acknowledged write is lost."""
+    assert_writes_continue(writer, 3)
+    writer.stop()
+    assert names(members[0]) == sorted(machine.name for machine in members)
+    lost = set(writer.acknowledged) - read_keys(members[-1].client)
+    assert writer.acknowledged and not lost, f"{len(lost)} of {len(writer.acknowledged)} acknowledged writes are lost"
+    print(f"{len(writer.acknowledged)} writes, {writer.failures} failed, the longest gap between two was {writer.longest_gap:.1f} s")
+
+
 @pytest.fixture
 def sides(bed, network, request):
     needs(VERSION)
@@ -41,14 +61,7 @@ def sides(bed, network, request):
         yield old, machines[3:]
 
 
-@pytest.mark.slow
-@pytest.mark.one_version
-@pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")
-def test_from_old_machines_to_new_ones(sides):
-    old, new = sides
-    clients = list(old)
-    writer = Writer(lambda: [machine.client for machine in clients], pause=0.1)
-    writer.start()
+def prepare(old, new):
     walk = Walk(MIGRATION, {f"10.0.1.{i + 1}": machine for i, machine in enumerate(old)} | {f"10.0.0.{i + 1}": machine for i, machine in enumerate(new)})
     new[0].type_well("install -d -o etcd -m 700 /var/lib/etcd /var/lib/etcd/default && systemctl start etcd")  # as Debian's package does
     walk.run("1. Prepare the new machines", new[0])
@@ -57,6 +70,18 @@ def test_from_old_machines_to_new_ones(sides):
         # The file that was installed has the guide's own address in it.
         machine.type_well(f"sed -i 's/10.0.0.1:/{new[0].ip}:/' /etc/etcd.env")
         walk.run("2. Configure the new machines", machine, **{"name=a": f"name={machine.name}", "ip=10.0.0.1": f"ip=10.0.0.{i + 1}"})
+    return walk
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+@pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")
+def test_from_old_machines_to_new_ones(sides):
+    old, new = sides
+    clients = list(old)
+    writer = Writer(lambda: [machine.client for machine in clients], pause=0.1)
+    writer.start()
+    walk = prepare(old, new)
     walk.run("3. Run the preflight checks", *new)
     walk.run("3. Run the preflight checks / Take a snapshot", *new)
     walk.run("4. Join the new machines", *new)
@@ -67,6 +92,19 @@ def test_from_old_machines_to_new_ones(sides):
     walk.run("7. Update the endpoints", *new)
     assert not [machine.name for machine in old if machine.type("pgrep -x etcd").stdout]
     check(new, writer)
+
+
+@pytest.mark.slow
+@pytest.mark.one_version
+@pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")
+def test_roll_back_a_migration(sides):
+    old, new = sides
+    writer = Writer(lambda: [machine.client for machine in old], pause=0.1)
+    writer.start()
+    walk = prepare(old, new)
+    walk.run("4. Join the new machines", *new[:2])
+    walk.run("4. Join the new machines / Roll back", *new[:2])
+    check(old, writer)
 
 
 def fill_in(machine, machines):

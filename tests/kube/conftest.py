@@ -30,12 +30,14 @@ def pytest_configure(config):
     if HALF and HALF not in HALVES:
         raise pytest.UsageError(f"USHER_HALF is {HALF!r}; it can be 1 or 2")
     config.addinivalue_line("markers", "slow: `make test-kube` leaves it out, and CI runs one such test")
+    config.addinivalue_line("markers", "builds_tools: builds a large program, so no sample runs it")
     config.addinivalue_line("markers", "extended: left to `make check-extended`")
 
 
 @pytest.hookimpl(trylast=True)  # after -m has left out the extended tests
 def pytest_collection_modifyitems(items):
     if IS_SAMPLE:
+        items[:] = [item for item in items if not item.get_closest_marker("builds_tools")]
         slow = [item for item in items if item.get_closest_marker("slow") and item.path.stem not in ("test_long_scenario", "test_guide_lifecycle")]
         chosen = slow[int(SLOW_SCENARIO) % len(slow)] if SLOW_SCENARIO and slow else None
         items[:] = [item for item in items if item is chosen or not item.get_closest_marker("slow")]

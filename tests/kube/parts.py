@@ -6,7 +6,7 @@ PARTS = (
     ("lives", "guide_plugin", "disaster", "ipv6"),
     ("away", "guide_across", "helm_test_logs", "agent_outage"),
     ("guides", "nodes", "guide_first_pages", "frozen_agent"),
-    ("restore", "guide_undo", "guide_lost_namespace", "ghost"),
+    ("restore", "guide_undo", "guide_lost_namespace", "ghost", "guide_kubeadm"),
     ("guide_bitnami", "guide_three_lines", "guide_install", "guide_migration", "move", "paused_migration"),
     ("restart", "scale", "guide_cert_manager", "guide_day_two", "guide_applications"),
     ("bad_moments", "upgrade", "failed_writes", "migration_revisions", "guide_old_etcd", "guide_wal_volume"),

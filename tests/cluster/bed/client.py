@@ -63,13 +63,16 @@ class Writer(threading.Thread):
         self.stopped = threading.Event()
         self.last = None
 
+    def put(self, address, key):
+        call(address, f"{self.api}/kv/put", {"key": encode(key), "value": encode(key)}, timeout=2.0)
+
     def run(self):
         number = turn = 0
         while not self.stopped.is_set():
             addresses = self.addresses()
             key = f"key-{number:08d}"
             try:
-                call(addresses[turn % len(addresses)], f"{self.api}/kv/put", {"key": encode(key), "value": encode(key)}, timeout=2.0)
+                self.put(addresses[turn % len(addresses)], key)
             except (OSError, RuntimeError, ZeroDivisionError):
                 self.failures += 1
                 turn += 1

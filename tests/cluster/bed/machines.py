@@ -1,6 +1,5 @@
-"""Machines as a guide for people means them: each with its own address, /etc, /var/lib, /run, /usr/local/bin and home, a `systemctl` that works, and a
-kubelet for static pods (machine/init.py). What is typed there touches nothing else, and all of it ends with the test. And a person who follows a guide
-on them."""
+"""Machines for the guides, and `Walk`, which runs a guide's blocks on them. Each has its own address, /etc, /var/lib, /run, /usr/local/bin and home, and a
+working `systemctl` (machine/init.py). Its processes end with the test."""
 import contextlib
 import re
 import subprocess
@@ -23,6 +22,8 @@ mount --bind "$1" /usr/bin/etcd
 hostname "$2"
 exec /usr/bin/python3 "$3" "$0/log"
 """
+STRICT_SHELL = ("-euo", "pipefail")
+ORDINARY_SHELL = ()
 LIMIT_S = 400  # for what is typed at once
 
 
@@ -52,17 +53,17 @@ class Machine:
     def has_started(self):
         return Path(f"/proc/{self.pid}/root/run/systemctl").exists()
 
-    def type(self, text, folder="~"):
+    def type(self, text, folder="~", flags=STRICT_SHELL):
         """By the shell of a person who is logged in there as root: the finished process."""
-        shell = ["nsenter", "-t", str(self.pid), *self.options, "bash", "-euo", "pipefail", "-c", f"cd {folder}\n{text}"]
+        shell = ["nsenter", "-t", str(self.pid), *self.options, "bash", *flags, "-c", f"cd {folder}\n{text}"]
         env = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": str(self.folder / "home"),
                "MACHINES": str(self.folder.parent)}
         return subprocess.run(shell, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=LIMIT_S,
                               check=False)
 
-    def type_well(self, text, folder="~"):
+    def type_well(self, text, folder="~", flags=STRICT_SHELL):
         """What it prints; it has to end with 0."""
-        done = self.type(text, folder)
+        done = self.type(text, folder, flags)
         assert done.returncode == 0, f"{self.name}: exit status {done.returncode}\n{text}\n{done.stdout}"
         return done.stdout
 
@@ -98,8 +99,8 @@ def machines_of(bed, network, version, *names, node, kind=Machine):
 class Walk:
     """One person who follows a guide, at one machine after another. `addresses`: the guide's own -> the machines that stand there."""
 
-    def __init__(self, guide, addresses):
-        self.guide, self.addresses = Guide(guide), addresses
+    def __init__(self, guide, addresses, flags=STRICT_SHELL):
+        self.guide, self.addresses, self.flags = Guide(guide), addresses, flags
 
     def filled(self, text, **other):
         """With the addresses of these machines, and other words where they are wanted."""
@@ -112,7 +113,7 @@ class Walk:
         """The block, at each of them; what the last one printed. Whatever the guide shows has to be seen."""
         block, said = self.guide.block(where), ""
         for machine in machines:
-            said = machine.type_well(self.filled("\n".join(block.lines), **other), folder)
+            said = machine.type_well(self.filled("\n".join(block.lines), **other), folder, self.flags)
             print(f"== {machine.name}: {where}\n{said}")
             missing = [line for line in block.shown if line.strip() not in ("", "...") and not is_seen(self.filled(line), said)]
             assert not missing, f"{where}: not seen: {missing}\nbut: {said}"

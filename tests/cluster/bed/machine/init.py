@@ -1,7 +1,6 @@
 #!/usr/bin/python3
-"""Process 1 of a machine: a small systemd, which knows what our units and that of Debian's etcd need, and a small kubelet, which runs the pods of
-/etc/kubernetes/manifests. With it the kernel ends everything else in the machine. `systemctl`, beside this file, gives it its orders."""
-import contextlib
+"""Process 1 of a machine: a small systemd, which supports what the units of the tests need. When it exits, the kernel kills everything else in the
+machine. `systemctl`, beside this file, is its client."""
 import json
 import os
 import shlex
@@ -13,12 +12,9 @@ import threading
 import time
 from pathlib import Path
 
-import yaml
-
 UNITS = (Path("/etc/systemd/system"), Path("/lib/systemd/system"))  # the first that has it
-MANIFESTS, LOGS = Path("/etc/kubernetes/manifests"), Path(sys.argv[1])
+LOGS = Path(sys.argv[1])
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-POD_PAUSE_S = 1.0  # the kubelet's own begins with 10 s
 
 
 def find(name):
@@ -138,33 +134,6 @@ def end(process):
             process.kill()
 
 
-def manifests():
-    """File -> its text. One that is just being written is still empty, and one may go while it is looked at."""
-    found = {}
-    for path in MANIFESTS.glob("[!.]*"):
-        with contextlib.suppress(FileNotFoundError):
-            found[path.name] = path.read_text()
-    return {name: text for name, text in found.items() if text}
-
-
-def kubelet():
-    """Each file there is a pod, whatever it is called, as long as its name does not begin with a dot. What ends is started again, for ever."""
-    pods = {}  # file -> (its text, process, when it may start again)
-    while True:
-        files = manifests()
-        for name in [name for name in pods if files.get(name) != pods[name][0]]:
-            end(pods.pop(name)[1])
-        for name, text in files.items():
-            _, process, again_at = pods.get(name, (text, None, 0))
-            if process is not None and process.poll() is not None:
-                process, again_at = None, time.monotonic() + POD_PAUSE_S
-            if process is None and time.monotonic() >= again_at:
-                pod = yaml.safe_load(text)
-                process = spawn(pod["spec"]["containers"][0]["command"], pod["metadata"]["name"], {"PATH": PATH})
-            pods[name] = (text, process, again_at)
-        time.sleep(0.1)
-
-
 def obey(verb, names, flags, units):
     """What `systemctl` prints, or None when all went well."""
     if verb in ("enable", "disable") and "--now" not in flags or verb == "daemon-reload":
@@ -195,8 +164,6 @@ def main():
     units, orders = {}, socket.socket(socket.AF_UNIX)
     orders.bind("/run/systemctl")
     orders.listen()
-    MANIFESTS.mkdir(parents=True, exist_ok=True)
-    threading.Thread(target=kubelet, daemon=True).start()
     while True:
         threading.Thread(target=answer, args=(orders.accept()[0], units), daemon=True).start()
 
