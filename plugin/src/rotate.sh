@@ -76,6 +76,9 @@ change_password_command() {
 
 change_agent_password() { # USER
     local secret version
+    enter_target
+    usher check-auth </dev/null >/dev/null 2>&1
+    [ $? -ne 3 ] || fail "authentication is disabled, so etcd cannot confirm a new password. Enable it first (docs/tls.md). $state" 3
     confirm_restarts "Clients that log in as $1 will need the new password."
     rotate_and_restart password
     secret=$(answer_word secret) || fail_for_missing_field secret
