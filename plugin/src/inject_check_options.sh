@@ -1,9 +1,10 @@
 # The part of `kubectl usher inject --check` for --env and --mount. A pod whose agent cannot start does not start etcd.
 check_settings() {
     local text
-    text=$(usher sidecar --with-init --check-settings 2>&1)
+    text=$(usher sidecar --with-init --check-settings --log-level=warn --log-format=text 2>&1)
     case $?/$text in
-        0/*) ;;
+        0/) ;;
+        0/*) report_check warn "$text" ;;
         2/*--check-settings*) report_check warn "not checked: the agent's variables. Its image is older than this plugin" ;;
         2/*) report_check stop "the agent would not start: $(grep -v '^command terminated' <<<"$text")" ;;
         *) report_check warn "not checked: the agent's variables: $text" ;;

@@ -141,6 +141,13 @@ def test_a_backup_directory_without_a_volume(tmp_path):
     assert "warning: USHER_SNAPSHOT_TO" in accepted(tmp_path, Input(), "--env=USHER_SNAPSHOT_TO=file:/backups")[2]
 
 
+@pytest.mark.parametrize("path", ["/data/backups", "/shared/$(POD_NAME)"])
+def test_all_pods_must_share_the_backup_directory(tmp_path, path):
+    flags = ("--mount=pvc/shared:/shared", f"--env=USHER_SNAPSHOT_TO=file:{path}")
+    assert "--checked=backup-volume" in refusal(tmp_path, Input(), *flags)
+    assert f"file:{path}" in str(accepted(tmp_path, Input(), *flags, "--checked=backup-volume")[0]["usher"])
+
+
 def test_a_mount_must_not_hide_the_data(tmp_path):
     assert "overlaps /data" in refusal(tmp_path, Input(), "--mount=pvc/backups:/data/etcd")
 

@@ -33,6 +33,7 @@
     {{ if and $path $namesFile (or $isForEtcd (isAbs $path)) }}
       {{ $mounts := concat ($.agentMounts | default list) ($.etcd.volumeMounts | default list) }}
       {{ $mount := include "inject.mountWith" (list $mounts $path) | fromJson }}
+      {{ if and $mount.name (eq $name "USHER_SNAPSHOT_TO") }}{{ include "inject.refuseLocalBackups" (list $ $path $mount) }}{{ end }}
       {{ if has $mount ($.agentMounts | default list) }}
       {{ else if or $mount.name $isForEtcd }}
         {{ include "inject.mountFor" (list $ $name $path) }}
@@ -40,6 +41,24 @@
         {{ include "inject.warn" (list $ $name "names" (print $path ",") "which is not on a volume, so the agent may not find it. Add one with --mount=KIND/NAME:PATH") }}
       {{ end }}
     {{ end }}
+  {{ end }}
+{{ end }}
+
+{{/* (list SET PATH MOUNT). The members take turns to write the backup, so all of them must see the same directory. */}}
+{{ define "inject.refuseLocalBackups" }}
+  {{ $set := first . }}
+  {{ $mount := last . }}
+  {{ $isLocal := or $mount.subPathExpr (contains "$(POD_NAME)" (index . 1)) }}
+  {{ range $set.document.object.spec.volumeClaimTemplates }}
+    {{ if eq .metadata.name $mount.name }}{{ $isLocal = true }}{{ end }}
+  {{ end }}
+  {{ range $set.pod.volumes }}
+    {{ if and (eq .name $mount.name) (pick . "emptyDir" "ephemeral" "hostPath") }}{{ $isLocal = true }}{{ end }}
+  {{ end }}
+  {{ if $isLocal }}
+    {{ include "inject.refuseUnlessChecked" (list $set "backup-volume" "USHER_SNAPSHOT_TO names" (print (index . 1) ",")
+        "which each pod or node has for itself, so a restore would find only a part of the backups."
+        "Use S3, or a ReadWriteMany claim with --mount=pvc/NAME:PATH. If all pods see the same directory, pass") }}
   {{ end }}
 {{ end }}
 
