@@ -76,6 +76,7 @@ class User(contextlib.ExitStack):
 
     def start_application(self):
         self.application = self.enter_context(Application(self.release.addresses_now(), ""))
+        self.application.pause_s = 0.2  # each check reads all writes from all members
         self.cluster = self.application.next_write().cluster
 
     def restart_application(self):

@@ -45,7 +45,7 @@ def write_production_values(user):
 def go_to_production(user):
     write_production_values(user)
     walk, members = user.read("docs/tls.md"), user.release.ids()
-    assert "keepPlaintext" in user.type("helm upgrade etcd charts/etcd -f values.yaml", status=1)
+    assert "docs/tls.md" in user.type("helm upgrade etcd charts/etcd -f values.yaml", status=1)
     walk.run("Take a default install to production / Serve old and new clients")
     user.restart_application()
     walk.run("Take a default install to production / Require TLS and a login")

@@ -223,7 +223,7 @@ def collect(command, **variables):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("folder, names", [("tests/cluster", "cluster-.*|guides|matrix-.*"), ("tests/kube", "kube.*|scenario|guides-covered")])
+@pytest.mark.parametrize("folder, names", [("tests/cluster", "cluster-.*|guides|matrix-.*"), ("tests/kube", "kube.*|scenario|lifecycle|guides-covered")])
 def test_the_two_targets_together_run_each_test_once(suites, folder, names):
     chosen = [test for name, suite in suites.items() if re.fullmatch(names, name) for test in collect(suite.command, USHER_ROTATION="1")]
     assert sorted(chosen) == sorted(collect(f"tests/run-pytest {folder}", USHER_VERSIONS="3.4,3.5,3.6,3.7"))
