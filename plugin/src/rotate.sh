@@ -119,9 +119,19 @@ confirm_restarts() { # EFFECT
     state="To resume: $(same_command)"
 }
 
+# The Job refuses while a pod is down, as it is in the rollout of an interrupted command.
+await_running_rollout() {
+    local current updated
+    read -r current updated <<<"$(statefulset_field target '{.status.currentRevision} {.status.updateRevision}')"
+    [ "$current" != "$updated" ] || return 0
+    progress "waiting for the rollout of $to_set"
+    kubectl_target rollout status "statefulset/$to_set" --timeout=5m >/dev/null 2>&1
+}
+
 # The annotation has the Secret's version, so a repeated command continues the same rollout.
 rotate_and_restart() { # STEP
     local version
+    await_running_rollout
     run_secrets_job "--rotate=$1" "--statefulset=$to_set"
     [ "$(answer_word outdated_pods)" != 0 ] || return 0
     version=$(answer_word version) || fail_for_missing_field version

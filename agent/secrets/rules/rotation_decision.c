@@ -13,7 +13,7 @@ enum rotation_action rotation_decide(const struct rotation_facts *facts)
     bool builds_on_last = facts->wanted == ROTATION_CA_SIGN || facts->wanted == ROTATION_CA_FINISH;
 
     if (facts->wanted != ROTATION_NONE && facts->wanted == facts->last)
-        return ROTATION_RESUME;
+        return facts->are_pods_current || facts->are_pods_ready ? ROTATION_RESUME : ROTATION_REFUSE_UNREADY_PODS;
     if (is_of_ca && facts->wanted != rotation_next_ca_step(facts->last))
         return ROTATION_REFUSE_ORDER;
     if (is_of_ca && !facts->are_certificates_generated)

@@ -62,8 +62,12 @@ static void test_a_step_starts_only_with_each_proof(void **state)
         assert_int_equal(rotation_decide(&own), row->with_own_certificates);
         assert_int_equal(rotation_decide(&unready), ROTATION_REFUSE_UNREADY_PODS);
         assert_int_equal(rotation_decide(&spread), ROTATION_REFUSE_OTHER_MEMBERS);
-        assert_int_equal(rotation_decide(&(struct rotation_facts){.last = row->wanted, .wanted = row->wanted}),
-                         ROTATION_RESUME);
+
+        outdated.last = unready.last = row->wanted;
+        assert_int_equal(rotation_decide(&outdated), ROTATION_RESUME);
+        assert_int_equal(rotation_decide(&unready), ROTATION_RESUME);
+        unready.are_pods_current = false;
+        assert_int_equal(rotation_decide(&unready), ROTATION_REFUSE_UNREADY_PODS);
     }
 }
 
