@@ -1,4 +1,5 @@
 /* Every command: its names, its function and its --help. settings_help.c has the flags' texts. */
+#include <jansson.h>
 #include <string.h>
 
 #include "command_table.h"
@@ -15,11 +16,16 @@
 #include "usher/server/entry_points.h"
 #include "usher/sidecar/entry_points.h"
 #include "usher/users/entry_points.h"
+#include "usher/util/build_commit.h"
+#include "usher/util/json_fields.h"
+#include "usher/version.h"
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
                   backup[] = "backup and recovery commands",
                   internal[] = "commands for pods, systemd units and `kubectl usher`",
                   jobs[] = "commands that `init` and the sidecar run as child processes";
+
+static command_function command_version;
 
 const struct command command_table[] = {
     {.name = "status",
@@ -96,9 +102,11 @@ const struct command command_table[] = {
      .run = command_version,
      .group = inspect,
      .summary = "print the version",
-     .description = "Print the version of etcd-usher.",
-     .usage = "",
-     .examples = "etcd-usher version"},
+     .description = "Print the version of etcd-usher. The JSON output also lists its capabilities: the names of all "
+                    "commands and settings.",
+     .usage = "[FLAGS]",
+     .examples = "etcd-usher version",
+     .flags = "--output FORMAT  table | json: output format (default: table)"},
     {.name = "transfer-leader",
      .alias = "handover",
      .run = command_admin,
@@ -164,7 +172,7 @@ const struct command command_table[] = {
                  "# After a migration, in a pod of the target: remove the members of the source\n"
                  "etcd-usher remove-member --other-side",
      .settings = SETTINGS_FOR_REMOVE_MEMBER,
-     .flags = "other-side dry-run"},
+     .flags = "other-side dry-run output"},
     {.name = "defrag",
      .alias = "shrink",
      .run = command_admin,
@@ -515,4 +523,46 @@ void help_print_overview(FILE *to)
           "Run `etcd-usher COMMAND --help` for the examples and flags of a command. In the agent's container,\n"
           "commands take the addresses and credentials from its environment.\n",
           to);
+}
+
+/* They are derived from the tables, so the plugin can ask for any command or flag that is added later. */
+static json_t *capabilities(void)
+{
+    json_t *names = json_array();
+    bool is_complete = true;
+
+    for (size_t i = 0; i < command_count; i++)
+        is_complete &= json_array_append_new(names, json_string(command_table[i].name)) == 0;
+    for (size_t i = 0; settings_flag_at(i) != NULL; i++)
+        is_complete &= json_array_append_new(names, json_sprintf("--%s", settings_flag_at(i))) == 0;
+    if (is_complete)
+        return names;
+    json_decref(names);
+    return NULL;
+}
+
+/* Returns "" for any argument but --output. */
+static const char *version_format(int argc, char *const argv[])
+{
+    if (argc == 2 && strncmp(argv[1], "--output=", strlen("--output=")) == 0)
+        return argv[1] + strlen("--output=");
+    if (argc == 3 && strcmp(argv[1], "--output") == 0)
+        return argv[2];
+    return argc == 1 ? "table" : "";
+}
+
+static enum usher_exit command_version(const struct command *command, int argc, char *argv[])
+{
+    const char *format = version_format(argc, argv);
+
+    if (strcmp(format, "json") == 0) {
+        json_t *result = json_pack("{sb ss ss so}", "ok", true, "version", USHER_VERSION, "commit", build_commit(),
+                                   "capabilities", capabilities());
+        return json_print_line(stdout, result) ? USHER_EXIT_DONE : USHER_EXIT_FAILED;
+    }
+    if (strcmp(format, "table") != 0)
+        return help_usage_error(command);
+    /* As SemVer build metadata, so that the version remains the second and last word, where scripts read it. */
+    printf("etcd-usher " USHER_VERSION "%s%s\n", build_commit()[0] != '\0' ? "+" : "", build_commit());
+    return USHER_EXIT_DONE;
 }

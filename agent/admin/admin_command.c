@@ -39,6 +39,20 @@ static bool confirm(void *self, const char *question)
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
 }
 
+static enum usher_exit run_and_report(struct admin_command *admin, const struct admin_ops *ops, struct usher_error *err)
+{
+    enum usher_exit result;
+
+    if (ops->result_fields == NULL)
+        return admin_run(admin, ops, err);
+    if (!admin_may_act(admin, err)) /* it prints its own result */
+        return err->exit;
+    admin_redirect_progress(admin, false);
+    result = admin_run(admin, ops, err);
+    admin_print_result(admin, result, admin->decision.reason, err, ops->result_fields(admin));
+    return result;
+}
+
 static enum usher_exit run(struct parts *parts, const struct settings *settings, const struct admin_ops *ops,
                            struct usher_error *err)
 {
@@ -53,7 +67,7 @@ static enum usher_exit run(struct parts *parts, const struct settings *settings,
         parts->admin.callback_self = &parts->real.world;
         parts->admin.confirm = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
         if (ops->read_input == NULL || ops->read_input(&parts->admin, err))
-            result = admin_run(&parts->admin, ops, err);
+            result = run_and_report(&parts->admin, ops, err);
         real_world_done(&parts->real);
     }
     wake_free(wake);

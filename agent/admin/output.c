@@ -53,6 +53,11 @@ void admin_describe_endpoints(const struct admin_command *admin, char out[ADMIN_
 /* --- JSON --- */
 bool admin_wants_json(const struct admin_command *admin) { return admin->settings->output == STATUS_OUTPUT_JSON; }
 
+bool admin_wants_result(const struct admin_command *admin)
+{
+    return admin_wants_json(admin) || admin->settings->is_for_plugin;
+}
+
 static void print_to_stderr(void *self, const char *line)
 {
     (void)self;
@@ -79,7 +84,7 @@ void admin_print_job_result(const struct admin_command *admin, json_t *result)
 
 void admin_print_json(const struct admin_command *admin, json_t *object)
 {
-    if (admin_wants_json(admin))
+    if (admin_wants_result(admin))
         admin_print_job_result(admin, object);
     else
         json_decref(object);

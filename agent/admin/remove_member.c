@@ -1,16 +1,18 @@
 /* `etcd-usher remove-member MEMBER...` and `--other-side`: removes members without a running agent, one at a time. */
+#include <jansson.h>
 
 #include "admin/rules/remove_member_decision.h"
 #include "usher/admin/admin.h"
 #include "usher/admin/entry_points.h"
 #include "usher/member/join/observe.h"
 #include "usher/util/bounded_text.h"
+#include "usher/util/json_fields.h"
 
 enum { AGENTS_MS = 2000 };
 
 /* --- Selecting and checking the members --- */
 /* A refusal names all members that have the same objection. */
-static bool check_objections(const struct admin_command *admin, const struct remove_member_facts *facts,
+static bool check_objections(struct admin_command *admin, const struct remove_member_facts *facts,
                              const bool is_selected[MEMBERS_MAX], struct usher_error *err)
 {
     const struct member_list *list = &facts->view->list;
@@ -26,6 +28,7 @@ static bool check_objections(const struct admin_command *admin, const struct rem
     }
     if (reason == REASON_UNKNOWN)
         return true;
+    admin->decision.reason = reason;
     usher_error_reason(err, reason);
     if (reason != REASON_RETIRE_NO_RECORD)
         usher_error_wrap(err, "%s", members);
@@ -35,14 +38,19 @@ static bool check_objections(const struct admin_command *admin, const struct rem
 }
 
 /* An unlisted ID is accepted, so that the command can be repeated, but reported, because it may be a typo. */
-static void print_absent_members(const struct admin_command *admin)
+static void drop_absent_members(struct admin_command *admin)
 {
     char text[ADMIN_TEXT_BYTES];
+    size_t count = 0;
 
-    for (size_t i = 0; i < admin->target_count; i++)
+    for (size_t i = 0; i < admin->target_count; i++) {
         if (member_list_find(&admin->usher.view.list, admin->targets[i]) == NULL)
             admin_print(admin, "%s is not a member of this cluster: it was already removed, or the ID is wrong",
                         admin_describe_member(admin, admin->targets[i], text));
+        else if (!member_id_is_among(admin->targets[i], admin->targets, count))
+            admin->targets[count++] = admin->targets[i];
+    }
+    admin->target_count = count;
 }
 
 static void print_members(const struct admin_command *admin, const char *verb, const bool is_selected[MEMBERS_MAX],
@@ -104,7 +112,7 @@ static bool check(struct admin_command *admin, struct usher_error *err)
     admin_find_dead(admin, is_unresponsive, facts.is_dead);
     if (!check_objections(admin, &facts, is_selected, err) || (facts.by_site && !is_confirmed(admin, is_selected, err)))
         return false;
-    print_absent_members(admin);
+    drop_absent_members(admin);
     for (size_t i = 0; i < list->count && facts.by_site; i++)
         if (is_selected[i])
             admin->targets[admin->target_count++] = list->members[i].id;
@@ -135,5 +143,15 @@ static bool take(struct admin_command *admin, const struct admin_decision *decis
     return admin_remove_member(admin, decision->target);
 }
 
+/* `members` are those that passed the checks. After a failure, some of them may still be in the cluster. */
+static json_t *result_fields(const struct admin_command *admin)
+{
+    json_t *members = json_array();
+
+    for (size_t i = 0; admin->was_checked && i < admin->target_count; i++)
+        (void)json_array_append_new(members, json_hex_id(admin->targets[i].value));
+    return json_pack("{sb so}", "dry_run", admin->settings->is_dry_run, "members", members);
+}
+
 const struct admin_ops admin_remove_member_ops = {
-    .resolves_members = true, .check = check, .decide = decide, .take = take};
+    .resolves_members = true, .check = check, .decide = decide, .take = take, .result_fields = result_fields};

@@ -1,10 +1,8 @@
-/* The help and the usage of one command, and `etcd-usher version`. */
+/* The help and the usage of one command. */
 #include <stdio.h>
 #include <string.h>
 
 #include "usher/cli/command.h"
-#include "usher/util/build_commit.h"
-#include "usher/version.h"
 
 static void print_lines(FILE *to, const char *lines, const char *first_prefix, const char *prefix)
 {
@@ -43,14 +41,4 @@ void help_print_command(FILE *to, const struct command *command)
     }
     settings_print_flags(to, command->settings, command->flags);
     fputs("\nThe names in brackets are environment variables. A flag overrides them.\n", to);
-}
-
-enum usher_exit command_version(const struct command *command, int argc, char *argv[])
-{
-    (void)argv;
-    if (argc > 1)
-        return help_usage_error(command);
-    /* As SemVer build metadata, so that the version remains the second and last word, where scripts read it. */
-    printf("etcd-usher " USHER_VERSION "%s%s\n", build_commit()[0] != '\0' ? "+" : "", build_commit());
-    return USHER_EXIT_DONE;
 }

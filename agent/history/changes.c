@@ -214,6 +214,19 @@ static void suggest_undelete(const struct admin_command *admin, const struct cha
                 admin->settings->encoding.key_file[0] != '\0' ? " --decryption-key=FILE" : "");
 }
 
+/* Only the plugin knows its context, and the name of a file that it has uploaded, so this is no complete command. */
+static void suggest_plugin_undelete(const struct admin_command *admin, const struct change_group *deleted)
+{
+    char until[32] = "";
+
+    if (deleted->last_revision > deleted->revision)
+        snprintf(until, sizeof until, " to %" PRIu64, deleted->last_revision);
+    admin_print(admin,
+                "The largest delete is revision%s %" PRIu64
+                "%s. If that is the mistake, run `kubectl usher undelete` with --to-revision %" PRIu64 ".",
+                until[0] != '\0' ? "s" : "", deleted->revision, until, deleted->revision - 1);
+}
+
 static void print_table_hints(const struct listing *listing)
 {
     enum { LONG_LIST_LINES = 50 };
@@ -222,7 +235,7 @@ static void print_table_hints(const struct listing *listing)
     const struct changes_list *list = &listing->list;
 
     if (list->line_count > 0 && !list->has_times && history->from[0] == '\0')
-        admin_print(admin, "TIME is unknown, because etcd stores no times. With a continuous backup, add --from=%s.",
+        admin_print(admin, "TIME is unknown: only a continuous backup has times. To read one, add --from %s.",
                     backup_location(admin->settings));
     else if (list->line_count > 0 && !list->has_times)
         admin_print(admin, "TIME is unknown, because no continuous backup recorded these changes as they happened.");
@@ -238,7 +251,7 @@ static void print_summary(const struct listing *listing)
     if (list->line_count > 0)
         admin_print(admin, "%s", "");
     if (listing->first <= listing->last)
-        admin_print(admin, "Read revisions %" PRIu64 " to %" PRIu64 ": %" PRIu64 " of them changed these keys.",
+        admin_print(admin, "Read revisions %" PRIu64 " to %" PRIu64 ". These keys changed in %" PRIu64 " of them.",
                     listing->first, listing->last, list->revision_count);
     else
         admin_print(admin, "There is no change after revision %" PRIu64 ".", listing->last);
@@ -254,10 +267,13 @@ static void print_summary(const struct listing *listing)
              admin->settings->history.start.time_ms == 0)
         admin_print(admin,
                     "This list begins at revision %" PRIu64
-                    ". For earlier changes, add --to-revision with a revision from `etcd-usher snapshot LOCATION "
-                    "--list`, or --from-time.",
-                    listing->first);
-    if (list->largest_delete.deletes > 0)
+                    ". For earlier changes, add --to-revision with a revision from `%s`, or --from-time.",
+                    listing->first,
+                    admin->settings->is_for_plugin ? "kubectl usher snapshot list"
+                                                   : "etcd-usher snapshot LOCATION --list");
+    if (list->largest_delete.deletes > 0 && admin->settings->is_for_plugin)
+        suggest_plugin_undelete(admin, &list->largest_delete);
+    else if (list->largest_delete.deletes > 0)
         suggest_undelete(admin, &list->largest_delete);
 }
 

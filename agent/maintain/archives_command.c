@@ -89,6 +89,11 @@ static enum reason delete_archives(const struct settings *settings, struct archi
     return REASON_ARCHIVES_DELETED;
 }
 
+static bool is_success(enum reason reason)
+{
+    return reason == REASON_ARCHIVES_LISTED || reason == REASON_ARCHIVES_DELETED;
+}
+
 static bool print_json(const struct settings *settings, const struct archive_list *list, enum reason reason,
                        const char *message)
 {
@@ -107,6 +112,9 @@ static bool print_json(const struct settings *settings, const struct archive_lis
     root = json_pack("{s:s, s:o, s:b, s:o, s:I, s:I}", "reason", reason_name(reason), "message", foreign_text(message),
                      "dry_run", settings->is_dry_run, "archives", rows, "bytes", (json_int_t)usage.bytes,
                      "replaced_bytes", (json_int_t)usage.replaced_bytes);
+    /* Installed plugins add "ok" to --output=json themselves. */
+    if (settings->is_for_plugin)
+        is_complete &= json_object_set_new(root, "ok", json_boolean(is_success(reason))) == 0;
     is_complete = is_complete && root != NULL && json_dumpf(root, stdout, JSON_COMPACT) == 0 && putchar('\n') != EOF;
     json_decref(root);
     return is_complete;
@@ -131,7 +139,7 @@ static void summarize(const struct settings *settings, const struct archive_list
     if (is_deleting(settings))
         message_set(out, "%s %zu archive%s (%.1f MB)", settings->is_dry_run ? "dry run: would delete" : "deleted",
                     list->count, plural, MB(usage.bytes));
-    else if (usage.replaced_count > 0)
+    else if (usage.replaced_count > 0 && !settings->is_for_plugin) /* the plugin advises its own command */
         message_set(out, "%zu archive%s (%.1f MB); `etcd-usher archives --delete-replaced` frees %.1f MB", list->count,
                     plural, MB(usage.bytes), MB(usage.replaced_bytes));
     else
@@ -149,7 +157,7 @@ static enum usher_exit run(const struct settings *settings, const char *name)
 
     if (archive_list_read(settings->data_dir, settings->wal_dir, &list, &err))
         reason = is_deleting(settings) ? delete_archives(settings, &list, &err) : REASON_ARCHIVES_LISTED;
-    if (reason == REASON_ARCHIVES_LISTED || reason == REASON_ARCHIVES_DELETED) {
+    if (is_success(reason)) {
         result = USHER_EXIT_DONE;
         summarize(settings, &list, &message);
     } else {
@@ -163,9 +171,10 @@ static enum usher_exit run(const struct settings *settings, const char *name)
         print_rows(&list);
         if (result == USHER_EXIT_DONE)
             puts(message.text);
-    } else if (!print_json(settings, &list, reason, message.text)) {
-        result = USHER_EXIT_FAILED;
     }
+    if ((settings->output == STATUS_OUTPUT_JSON || settings->is_for_plugin) &&
+        !print_json(settings, &list, reason, message.text))
+        result = USHER_EXIT_FAILED;
     archive_list_done(&list);
     return result;
 }

@@ -138,7 +138,7 @@ static void announce_port(const struct preflight *preflight)
 {
     const struct settings *settings = preflight->admin.settings;
 
-    if (admin_wants_json(&preflight->admin))
+    if (admin_wants_result(&preflight->admin))
         admin_print_json(&preflight->admin, json_pack("{s:s}", "reach", settings->join.peer_urls.url[0]));
     else
         admin_print(&preflight->admin,

@@ -37,6 +37,19 @@ static void add_line(struct bounded_text *out, const char *before, const char *t
         (void)bounded_text_printf(out, "%s%s\n", before, clean);
 }
 
+/* With --for-plugin, this replaces the summary: the plugin combines the results of several pods. */
+static void add_result(const struct preflight *preflight, bool is_ok, struct bounded_text *out)
+{
+    bool has_ignored = false;
+
+    (void)bounded_text_printf(out, "{\"ok\":%s,\"findings\":[", is_ok ? "true" : "false");
+    for (size_t i = 0; i < preflight->finding_count; i++) {
+        (void)bounded_text_printf(out, "%s\"%s\"", i > 0 ? "," : "", preflight->findings[i].name);
+        has_ignored |= preflight->findings[i].is_ignored;
+    }
+    (void)bounded_text_printf(out, "],\"has_ignored\":%s}\n", has_ignored ? "true" : "false");
+}
+
 void preflight_report(const struct preflight *preflight, struct bounded_text *out)
 {
     size_t counts[SEVERITY_STOP + 1] = {0};
@@ -53,6 +66,10 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
         add_line(out, "      ", texts.fix);
         add_line(out, "        ", texts.paste);
         (void)bounded_text_add_c(out, "\n");
+    }
+    if (preflight->admin.settings->is_for_plugin) {
+        add_result(preflight, counts[SEVERITY_STOP] == 0, out);
+        return;
     }
     if (counts[SEVERITY_STOP] > 0)
         (void)bounded_text_printf(out, "To mend before the move: %zu (checks that block the migration)",

@@ -54,9 +54,9 @@ bool setting_is_for(enum settings_command command, const struct setting *setting
 /* These are meant for one run. As variables of a pod they would change every later run. */
 bool setting_has_variable(const struct setting *setting)
 {
-    static const char *const flags_only[] = {"to-revision",  "to-time",     "from-revision", "from-time", "from",
-                                             "from-cluster", "deletes",     "write",         "overwrite", "keys",
-                                             "rotate",       "rotate-user", "check-settings"};
+    static const char *const flags_only[] = {"to-revision",  "to-time",     "from-revision",  "from-time", "from",
+                                             "from-cluster", "deletes",     "write",          "overwrite", "keys",
+                                             "rotate",       "rotate-user", "check-settings", "for-plugin"};
 
     for (size_t i = 0; i < sizeof flags_only / sizeof flags_only[0]; i++)
         if (strcmp(setting->flag, flags_only[i]) == 0)
@@ -445,6 +445,8 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
         given.endpoints |= value != NULL && (row_is(i, "endpoints") || row_is(i, "remote-endpoints"));
         given.endpoints_are_etcdctls |= value != NULL && strcmp(source, "ETCDCTL_ENDPOINTS") == 0;
     }
+    if (settings->is_for_plugin) /* whatever USHER_OUTPUT says */
+        settings->output = STATUS_OUTPUT_TABLE;
     given.etcd_config_file = find_variable(environment, "ETCD_CONFIG_FILE");
     given.etcd_listen_urls = find_variable(environment, "ETCD_LISTEN_CLIENT_URLS") != NULL &&
                              find_variable(environment, "ETCD_LISTEN_PEER_URLS") != NULL;
@@ -532,3 +534,5 @@ char **settings_environment(const struct settings *settings, char *const environ
     memcpy(added.list + added.count, environment, (inherited + 1) * sizeof *added.list);
     return added.list;
 }
+
+const char *settings_flag_at(size_t index) { return index < SETTING_COUNT ? settings_table[index].flag : NULL; }

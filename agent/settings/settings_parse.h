@@ -62,7 +62,8 @@ enum {
     FOR_STORE = FOR_AGENT | FOR_SNAPSHOT | FOR_HISTORY | FOR_SHIP | FOR_FETCH | FOR_VOLUME_JOB | FOR_TEST_RESTORE,
     /* Commands that can print their result as JSON. */
     FOR_REPORT = FOR_STATUS | FOR_PREFLIGHT | FOR_SNAPSHOT | FOR_DEFRAG | FOR_VERIFY | FOR_ARCHIVES | FOR_RESTORE |
-                 FOR_RESCUE | FOR_MIGRATE | FOR_REPLACE | FOR_HISTORY | FOR_TEST_RESTORE | FOR_CHANGE_PASSWORD,
+                 FOR_RESCUE | FOR_MIGRATE | FOR_REPLACE | FOR_HISTORY | FOR_TEST_RESTORE | FOR_CHANGE_PASSWORD |
+                 FOR_REMOVE_MEMBER,
     FOR_ALL = FOR_PLAN | FOR_ARCHIVES | FOR_ADMIN | FOR_READER | FOR_SECRETS | FOR_FETCH | FOR_VOLUME_JOB,
 };
 
@@ -106,7 +107,7 @@ struct setting {
     int commands;
 };
 
-enum { SETTING_COUNT = 127 };
+enum { SETTING_COUNT = 128 };
 extern const struct setting settings_table[SETTING_COUNT];
 /* False if only its flag sets it. */
 bool setting_has_variable(const struct setting *setting);

@@ -144,8 +144,13 @@ static void print_result(const struct admin_command *admin, const char *location
 {
     char sum[STORE_SUM_TEXT_BYTES], size[32];
 
-    admin_print(admin, "%s is whole: %s, intact, SHA-256 %s", location, snapshot_size_text(result->bytes, size),
-                store_sum_text(result->sum, sum));
+    snapshot_size_text(result->bytes, size);
+    store_sum_text(result->sum, sum);
+    if (admin->settings->is_for_plugin)
+        admin_print(admin, "%s: %s, SHA-256 %s%s", location, size, sum,
+                    result->reason == REASON_STORE_VERIFIED ? "\nThe snapshot is intact." : "");
+    else
+        admin_print(admin, "%s is whole: %s, intact, SHA-256 %s", location, size, sum);
     if (result->is_bare)
         admin_print(admin, "warning: this is a bare database: it has no checksum of its own, and lacks writes that "
                            "were only in the member's WAL");
@@ -176,15 +181,15 @@ enum usher_exit snapshot_check(struct admin_command *admin, struct usher_error *
     }
     if (is_intact && !restore_space_is_sufficient(settings->data_dir, result.bytes, &space))
         space_warning = space.text;
-    if (admin_wants_json(admin) && !is_intact)
+    if (is_intact && !admin_wants_json(admin)) {
+        print_result(admin, location, &result, space_warning);
+        snapshot_print_history(admin, &history);
+    }
+    if (admin_wants_result(admin) && !is_intact)
         store_print_failure(stdout, location, result.reason, err->text);
-    else if (admin_wants_json(admin))
+    else if (admin_wants_result(admin))
         is_intact = store_print_result(stdout, location, &result, space_warning,
                                        history.has_segments ? history.revision : 0, err);
-    else if (is_intact)
-        print_result(admin, location, &result, space_warning);
-    if (is_intact && !admin_wants_json(admin))
-        snapshot_print_history(admin, &history);
     store_close(store);
     return is_intact ? USHER_EXIT_DONE : err->exit;
 }
@@ -216,30 +221,30 @@ static void print_row(const struct store_entry *entry)
     putchar('\n');
 }
 
-static void print_copies(const struct store_entry *entries, size_t count)
+static void print_copies(FILE *notes, const struct store_entry *entries, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         size_t first = 0;
         while (entries[i].is_copy && !cluster_id_equals(entries[first].name.cluster, entries[i].name.cluster))
             first++;
         if (entries[i].is_copy && first == i)
-            fprintf(stderr, "Cluster %" PRIx64 " is a copy: the cluster that it was restored from went on running.\n",
+            fprintf(notes, "Cluster %" PRIx64 " is a copy: the cluster that it was restored from went on running.\n",
                     entries[i].name.cluster.value);
     }
 }
 
-static void print_table(const char *location, const struct store_entry *entries, size_t count)
+static void print_table(FILE *notes, const char *location, const struct store_entry *entries, size_t count)
 {
     if (count == 0) {
-        fprintf(stderr, "There are no files directly in %s.\n", location);
+        fprintf(notes, "There are no files directly in %s.\n", location);
         return;
     }
     printf(ROW "LOCATION\n", "TIME", "REVISION", "SIZE", "CLUSTER");
     for (size_t i = 0; i < count; i++)
         print_row(&entries[i]);
-    print_copies(entries, count);
+    print_copies(notes, entries, count);
     if (count == STORE_LIST_MAX)
-        fprintf(stderr, "warning: the list is limited to %d files, so older ones may be missing\n", STORE_LIST_MAX);
+        fprintf(notes, "warning: the list is limited to %d files, so older ones may be missing\n", STORE_LIST_MAX);
 }
 
 static const char *span_time_text(uint64_t digits, char out[UTC_TIME_BYTES])
@@ -258,7 +263,7 @@ static bool next_span(const struct timeline *timeline, struct timeline_extent *e
     return true;
 }
 
-static void print_spans(const struct timeline *timeline)
+static void print_spans(FILE *notes, const struct timeline *timeline)
 {
     struct timeline_extent extent = {0};
     char cluster[ID_TEXT_BYTES], first[UTC_TIME_BYTES], last[UTC_TIME_BYTES];
@@ -273,8 +278,8 @@ static void print_spans(const struct timeline *timeline)
                span.is_gap ? "-" : span_time_text(span.last_time, last));
     }
     if (has_gap)
-        fprintf(stderr, "warning: the continuous backup has a gap. A revision in it can be restored only if the next "
-                        "snapshot is not compacted past it\n");
+        fprintf(notes, "warning: the continuous backup has a gap. A revision in it can be restored only if the next "
+                       "snapshot is not compacted past it\n");
 }
 
 /* Takes ownership of `value`, which may be NULL. */
@@ -333,15 +338,19 @@ static bool print_json(const char *location, const struct store_entry *entries, 
     return is_printed && puts(timeline->segment_count > 0 ? "]}}" : "]}") != EOF;
 }
 
-static bool print(const struct store *store, bool wants_json, const struct store_entry *entries, size_t count,
-                  const struct timeline *timeline, struct usher_error *err)
+static bool print(const struct admin_command *admin, const struct store *store, const struct store_entry *entries,
+                  size_t count, const struct timeline *timeline, struct usher_error *err)
 {
+    /* The result proves only that standard output is complete. */
+    FILE *notes = admin->settings->is_for_plugin ? stdout : stderr;
+    bool wants_json = admin_wants_json(admin);
     char location[STORE_TEXT_BYTES];
 
     store_location_format(store_location(store), location);
     if (!wants_json) {
-        print_table(location, entries, count);
-        print_spans(timeline);
+        print_table(notes, location, entries, count);
+        print_spans(notes, timeline);
+        admin_print_json(admin, json_pack("{sb}", "ok", true));
     }
     return ((!wants_json || print_json(location, entries, count, timeline)) && fflush(stdout) == 0 &&
             ferror(stdout) == 0) ||
@@ -350,7 +359,6 @@ static bool print(const struct store *store, bool wants_json, const struct store
 
 enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_error *err)
 {
-    bool wants_json = admin_wants_json(admin);
     const char *argument = admin->settings->operands[0];
     struct store_entry *entries = NULL;
     const struct store_limits limits = snapshot_limits(admin, admin_timeout(admin));
@@ -361,8 +369,8 @@ enum usher_exit snapshot_list(const struct admin_command *admin, struct usher_er
                    snapshot_list_segments(store, &limits, entries, count, TIMELINE_RANGES, &timeline, err);
 
     if (is_done)
-        is_done = print(store, wants_json, entries, count, &timeline, err);
-    else if (wants_json)
+        is_done = print(admin, store, entries, count, &timeline, err);
+    else if (admin_wants_result(admin))
         store_print_failure(stdout, argument, store != NULL ? store_result(store)->reason : open_failure(argument),
                             err->text);
     free(entries);

@@ -54,6 +54,8 @@ struct admin_ops {
     /* Prints and executes any step except ADMIN_MOVE_LEADER, and returns true on success. With --dry-run it updates the
      * last poll's result as if the step had succeeded. NULL = no such steps. */
     bool (*take)(struct admin_command *admin, const struct admin_decision *decision);
+    /* Returns the fields of the JSON result, which command_admin() prints. NULL = it prints none. */
+    struct json_t *(*result_fields)(const struct admin_command *admin);
     /* Replaces the decide-and-execute loop, for a command that has its own control flow. */
     enum usher_exit (*run)(struct admin_command *admin, struct usher_error *err);
 };
@@ -129,10 +131,12 @@ bool admin_remove_member_through(struct admin_command *admin, const char *addres
 
 /* --- --output=json: progress goes to standard error, and one JSON line reports the result --- */
 bool admin_wants_json(const struct admin_command *admin);
+/* Also true with --for-plugin, where that line follows the text on standard output. */
+bool admin_wants_result(const struct admin_command *admin);
 /* With --output=json, redirects admin_print() to standard error. If the command writes data to standard output, it
  * always does so, and JSON lines go there too. */
 void admin_redirect_progress(struct admin_command *admin, bool output_carries_data);
-/* Prints `object` as one line if --output=json is set. Releases `object`, which may be NULL. */
+/* Prints `object` as one line if admin_wants_result(). Releases `object`, which may be NULL. */
 void admin_print_json(const struct admin_command *admin, struct json_t *object);
 /* Prints the result so far of a job (io/job_api.h), whatever --output is. Releases `result`, which may be NULL. */
 void admin_print_job_result(const struct admin_command *admin, struct json_t *result);

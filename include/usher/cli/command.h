@@ -51,5 +51,3 @@ struct command {
 void help_print_command(FILE *to, const struct command *command);
 /* Prints the usage of this command to standard error. Returns USHER_EXIT_USAGE. */
 enum usher_exit help_usage_error(const struct command *command);
-
-command_function command_version;

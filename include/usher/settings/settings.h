@@ -140,7 +140,8 @@ struct settings {
     enum log_format log_format;
     enum log_level log_level;
     enum status_output output;
-    bool watches; /* status --watch */
+    bool is_for_plugin; /* the text is followed by the JSON result */
+    bool watches;       /* status --watch */
     bool is_dry_run;
     bool other_side;    /* remove-member --other-side */
     bool drops_history; /* defrag --keep: compact all but the last `keep_revisions` revisions */
@@ -234,6 +235,9 @@ bool settings_is_typo(const char *variable, char out_meant[64]);
 /* Returns true if the words differ by one inserted, missing or wrong letter, or by two swapped adjacent letters.
  * `typed` need not be zero-terminated. */
 bool typo_is_of(const char *typed, size_t length, const char *known);
+
+/* Returns the name of each flag in turn, without dashes, and NULL after the last. */
+const char *settings_flag_at(size_t index);
 
 enum { HELP_COLUMNS = 100 };
 /* The flags of a command for --help: first those in `own` (names separated by spaces), then the others in groups. */
