@@ -38,7 +38,7 @@ question_of_exited_init() {
 read_question() {
     question='' permit='' init_has_exited=''
     if enter "$subject" </dev/null; then
-        if has_command question; then question=$(usher question 2>/dev/null </dev/null); else question=$(question_of_old_pod); fi
+        if ! agent_lacks question; then question=$(usher question 2>/dev/null </dev/null); else question=$(question_of_old_pod); fi
     else
         init_has_exited=yes
         question_of_exited_init
@@ -114,7 +114,6 @@ await_permit_use() {
 
 approve_command() {
     local shown
-    state='Nothing was changed.'
     find_target_of_pod "$@"
     grep -qxF "$subject" <<<"$target_pods" || fail "there is no pod $subject in $(namespace_text), or it is terminating. $state" 3
     await_question || case $? in

@@ -36,30 +36,10 @@ archives_flag() { # FLAG VALUE
     esac
 }
 
-# Sets `answer` and `agent_exit`, like call_agent. The result of this command has no field "ok".
 call_archives() { # SECONDS FLAG...
-    within_seconds "$1" usher archives --output=json "${@:2}" 2>&1 >"$scratch/answer" | agent_text
-    agent_exit=${PIPESTATUS[0]}
-    answer=$(read_json lines <"$scratch/answer" | tail -n 1)
-    [ "$agent_exit" -eq 0 ] && [ -n "$answer" ]
-}
-
-print_archives() {
-    query_json object '
-        for (n = 0; n < json["archives.#"] + 0; n++) {
-            at = "archives." n "."; time = json[at "time"]; why = json[at "why"]
-            if (n == 0) printf "  %-20s  %-10s  %11s  %s\n", "TIME", "WHY", "SIZE", "NAME"
-            printf "  %-20s  %-10s  %8.1f MB  %s\n", (time == "" ? "-" : time), (why == "" ? "-" : why), json[at "bytes"] / 1e6, json[at "name"]
-        }' <<<"$answer"
-}
-
-show_archives() {
-    local message
-    message=$(json_field "$answer" message)
-    # The advised command deletes data, so it must name this context and namespace.
-    [[ $message != *'etcd-usher archives'* ]] || message=${message%%etcd-usher archives*}$(own_command archives "$pod")${message#*etcd-usher archives}
-    say "$pod: $message"
-    print_archives
+    local agent_limit=$1
+    call_for_text archives "${@:2}" >"$scratch/archives" || { cat "$scratch/archives" >&2; return 1; }
+    sed "s/^/$pod: /" "$scratch/archives"
 }
 
 # Sets `answer`, or else `problem`.
@@ -68,7 +48,7 @@ read_archives_of() { # POD
     progress "reading the archives of $1"
     if ! enter "$1"; then
         problem='cannot run etcd-usher in this pod'
-    elif ! has_command archives; then
+    elif agent_lacks archives; then
         problem='its etcd-usher is too old to list archives'
     elif ! call_archives 30; then
         problem='etcd-usher could not list the archives'
@@ -82,8 +62,8 @@ list_archives() { # POD...
         if [ -n "$problem" ]; then
             say "$name: unknown: $problem"
             unknown="$unknown $name" answer='{"archives":null}'
-        elif [ "$output" != json ]; then
-            show_archives
+        elif [[ $(answer_word replaced_bytes) == [1-9]* ]]; then
+            say "$name: to delete the data that restores replaced: $(own_command archives "$name") --delete-replaced"
         fi
         rows="$rows${rows:+,}$(with_json_fields "\"name\":\"$name\",\"error\":$(json_string "$problem")" "$answer")"
     done
@@ -93,35 +73,27 @@ list_archives() { # POD...
     fail "the archives of these pods are unknown:$unknown. $outage_advice Check the pods: $(printed_kubectl target get pods -o wide)"
 }
 
-archives_failed() {
-    [ -z "$answer" ] || answer=$(with_json_fields '"ok":false' "$answer")
-    agent_failed "$state"
-}
-
 delete_archives() {
     local plan
     enter_any "$subject"
-    has_command archives || needs_newer_agent archives
+    require_capability archives
     progress "reading the archives of $pod"
-    call_archives 30 "$archive_deletion" --dry-run || archives_failed
-    show_archives
-    plan=$(print_archives)
-    if [ -z "$dry" ] && [ -n "$plan" ]; then
+    call_archives 30 "$archive_deletion" --dry-run || agent_failed "$state"
+    plan=$answer
+    if [ -z "$dry" ] && [ "$(answer_word 'archives.#')" != 0 ]; then
         confirm "Delete these archives of $pod in $(namespace_text)? This cannot be undone."
-        call_archives 30 "$archive_deletion" --dry-run || archives_failed
-        [ "$(print_archives)" = "$plan" ] || fail "the archives of $pod have changed since they were listed. Run the command again. $state" 3
+        call_archives 30 "$archive_deletion" --dry-run >/dev/null || agent_failed "$state"
+        [ "$answer" = "$plan" ] || fail "the archives of $pod have changed since they were listed. Run the command again. $state" 3
         state="Some archives may have been deleted. To see the rest: $(own_command archives "$pod")"
         progress "deleting the archives of $pod"
-        call_archives 300 "$archive_deletion" || archives_failed
-        say "$pod: $(json_field "$answer" message)"
+        call_archives 300 "$archive_deletion" || agent_failed "$state"
     fi
-    result=$(with_json_fields "\"ok\":true,\"name\":\"$pod\"" "$answer")
+    result=$(with_json_fields "\"name\":\"$pod\"" "$answer")
 }
 
 # shellcheck disable=SC2046 # one word for each pod
 archives_command() {
     [ $# -gt 0 ] || [ -z "$archive_deletion" ] || usage_error "${archive_deletion%%=*} needs the name of a pod, such as etcd-1."
-    state='Nothing was changed.'
     outage_advice='Only the running agent of a pod can read its volume.'
     make_scratch
     if [ $# -eq 0 ]; then

@@ -59,5 +59,31 @@ find_private_keys() {
     done
 }
 
-# With --decryption-key=-, the agent reads this line first. It has all keys of the file. A snapshot or the S3 credentials may follow it.
-print_decryption_key() { [ -z "$key_file" ] || say "$private_key"; }
+# Prints the S3 credentials that are in the Secret now. They may differ from those that a running pod got at its start.
+current_s3_credentials() {
+    local name secret key value variables
+    variables=$(each_of_usher env '{.name} {.valueFrom.secretKeyRef.name} {.valueFrom.secretKeyRef.key}') || return 1
+    while read -r name secret key; do
+        case $name/$key in AWS_*/?*) ;; *) continue ;; esac
+        value=$(kubectl_target get secret "$secret" -o "go-template={{with .data}}{{with index . \"$key\"}}{{base64decode .}}{{end}}{{end}}" 2>/dev/null </dev/null) || return 1
+        say "$name = $value"
+    done <<<"$variables"
+}
+
+# Sets `backup_flags` for a command that reads SOURCE, and gets print_backup_input on its standard input.
+prepare_backup_input() { # SOURCE: a location or a local file
+    s3_credentials=''
+    case $1 in
+        s3://*) s3_credentials=$(current_s3_credentials) || s3_credentials='' ;;
+        file:*) ;;
+        *) say "uploading $1 to $pod" ;;
+    esac
+    backup_flags=(${from_cluster:+"$from_cluster"} ${moment:+"$moment"} ${key_file:+--decryption-key=-} ${s3_credentials:+--s3-credentials=-})
+}
+
+# The agent reads one line with all private keys first. A snapshot or the S3 credentials may follow it.
+print_backup_input() { # SOURCE
+    [ -z "$key_file" ] || say "$private_key"
+    case $1 in s3://*) say "$s3_credentials" ;; file:*) ;; *) cat -- "$1" ;; esac
+}
+agent_source() { if is_location "$1"; then say "$1"; else say -; fi; } # SOURCE

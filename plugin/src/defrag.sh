@@ -30,7 +30,6 @@ defrag_flag() { # FLAG VALUE
 }
 
 defrag_command() {
-    state='Nothing was changed.'
     enter_target
     if [ -z "$dry" ]; then
         say "Each member of $to_set in $(namespace_text) serves no requests while it is defragmented."
@@ -40,7 +39,6 @@ defrag_command() {
     fi
     progress "defragmenting $to_set from $pod"
     set -- ${keep_revisions:+--keep="$keep_revisions"} ${dry:+--dry-run}
-    is_first_release && { defrag_in_old_pod "$@"; return; }
     call_agent shrink "$@" </dev/null || agent_failed "Run the same command again to continue with the remaining members."
     result=$answer
 }

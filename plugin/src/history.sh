@@ -1,5 +1,5 @@
 # `kubectl usher changes` and `undelete`. The agent decides; this part passes on the keys, the source and the secrets.
-history_flags=() history_source='' has_prefix='' has_first_revision=''
+history_flags=() history_source='' has_prefix=''
 
 history_source_help() {
     cat <<'TEXT'
@@ -65,8 +65,8 @@ changes_flag() { # FLAG VALUE
     case $1 in
         --prefix) has_prefix=yes; require_text "$2"; history_flags+=("$1=$2") ;;
         --from) history_source=$2; [ -n "$2" ] || usage_error "--from needs a value." ;;
-        --from-revision) has_first_revision=yes; require_revision "$@"; history_flags+=("$1=$2") ;;
-        --from-time) has_first_revision=yes; [ -n "$2" ] || usage_error "$1 needs a value."; history_flags+=("$1=$2") ;;
+        --from-revision) require_revision "$@"; history_flags+=("$1=$2") ;;
+        --from-time) [ -n "$2" ] || usage_error "$1 needs a value."; history_flags+=("$1=$2") ;;
         --keys | --deletes | --overwrite) history_flags+=("$1") ;;
         *) backup_option "$@" ;;
     esac
@@ -87,27 +87,21 @@ prepare_history() { # [KEY]
     [ $# -eq 0 ] || require_text "$1"
     [ -z "$history_source" ] || is_location "$history_source" || [ -f "$history_source" ] ||
         usage_error "$history_source: no such file. Specify a local snapshot file, s3://BUCKET/PREFIX, or file:/PATH in the pods."
-    state='Nothing was changed.'
     read_decryption_key
     find_target
     # shellcheck disable=SC2086 # one word for each pod
     enter_if knows_command $target_pods || enter_any $target_pods
-    has_command "$command" || needs_newer_agent "$command"
+    require_capability "$command"
 }
-knows_command() { run_in_either_container "$1" "$command" --help; } # POD
 
-# Runs the agent's command of the same name, like call_agent. Without --from, the agent may read the location of the scheduled backups.
-call_history() { # FLAGS...
-    local credentials=''
-    set -- "$@" ${history_flags[@]+"${history_flags[@]}"} ${from_cluster:+"$from_cluster"} ${moment:+"$moment"} ${key_file:+--decryption-key=-}
+# Runs the agent's command of the same name. Without --from, the agent may read the location of the scheduled backups, which may be in S3.
+call_history() { # call_agent|call_for_output FLAGS...
+    local input=${history_source:-s3://}
+    prepare_backup_input "$input"
+    set -- "$@" ${history_flags[@]+"${history_flags[@]}"} ${backup_flags[@]+"${backup_flags[@]}"}
+    [ -z "$history_source" ] || set -- "$@" --from="$(agent_source "$input")"
     [ ${#operands[@]} -eq 0 ] || set -- "$@" -- "${operands[0]}"
-    if [ -n "$history_source" ] && ! is_location "$history_source"; then
-        say "uploading $history_source to $pod"
-        call_agent "$command" --from=- "$@" < <(print_decryption_key; cat -- "$history_source")
-        return
-    fi
-    case $history_source in '' | s3://*) credentials=$(current_s3_credentials) || credentials='' ;; esac
-    call_agent "$command" ${history_source:+--from="$history_source"} ${credentials:+--s3-credentials=-} "$@" < <(print_decryption_key; say "$credentials")
+    "$1" "$command" "${@:2}" < <(print_backup_input "$input")
 }
 
 # The agent prints a line of JSON for each item before its result. With -o json they become an array in that result.
@@ -118,44 +112,8 @@ set_history_result() { # NAME of the array
 changes_command() {
     prepare_history "$@"
     progress "reading the history in $pod"
-    call_history || agent_failed "$state"
+    call_history call_for_output || agent_failed "$state"
     set_history_result changes
-    [ "$output" != json ] || return 0
-    progress ''
-    print_changes && print_changes_summary
-}
-
-# The agent's own table would not show whether `kubectl exec` has lost its end. The agent has quoted each key for a shell.
-print_changes() {
-    query_json sequence '
-        for (n = 0; n < json["#"] + 0; n++) {
-            type = json[n ".type"]; time = json[n ".time"]; prefix = json[n ".prefix"]
-            key = (n ".key") in json ? json[n ".key"] : (prefix == "$\047\047" ? "" : prefix) "*"
-            if (n == 0) printf "%12s  %-24s  %s\n", "REVISION", "TIME", (type != "" ? "TYPE    KEY" : "    PUTS   DELETES  KEYS")
-            counts = type != "" ? sprintf("%-6s", type) : sprintf("%8s  %8s", json[n ".puts"], json[n ".deletes"])
-            printf "%12s  %-24s  %s  %s\n", json[n ".revision"], (time == "" ? "-" : time), counts, key
-        }' <"$scratch/items"
-}
-
-print_changes_hints() {
-    local advice=' To read one, add --from LOCATION.'
-    [ -z "$history_source" ] || advice=''
-    [ ! -s "$scratch/items" ] || grep -q '"time":"' "$scratch/items" || say "TIME is unknown: only a continuous backup has times.$advice"
-    [[ $(wc -l <"$scratch/items") -le 50 || " ${history_flags[*]-} " == *" --deletes"* ]] || say "To list only the deletes, add --deletes."
-}
-
-print_changes_summary() {
-    local first last deleted_at deleted_until deleted
-    first=$(json_field "$answer" first_revision) last=$(json_field "$answer" last_revision) deleted_at=$(json_field "$answer" largest_delete.revision)
-    [[ $first$last$deleted_at =~ ^[0-9]+$ ]] || return 0
-    if [ "$first" -le "$last" ]; then say "Read revisions $first to $last."; else say "There is no change after revision $last."; fi
-    print_changes_hints
-    [[ $first -le 2 || -n $history_source$has_first_revision ]] || say "etcd has compacted the earlier revisions. To read a backup, add --from LOCATION."
-    [[ $first -le 2 || -n $has_first_revision ]] || ! is_location "$history_source" || say "For earlier changes, add --from-time or --from-revision."
-    deleted_until=$(json_field "$answer" largest_delete.last_revision)
-    [[ $deleted_until =~ ^[0-9]+$ ]] && deleted="revisions $deleted_at to $deleted_until" || deleted="revision $deleted_at"
-    [ -z "$deleted_at" ] ||
-        say "The largest delete is $deleted. If that is the mistake, run \`kubectl usher undelete\` with --to-revision $((deleted_at - 1))."
 }
 
 undelete_command() {
@@ -163,7 +121,7 @@ undelete_command() {
     prepare_history "$@"
     if [ -z "$yes" ] || [ -n "$dry" ]; then
         progress "comparing the keys in $pod"
-        call_history --dry-run || agent_failed "$state"
+        call_history call_agent --dry-run || agent_failed "$state"
         [[ $output == json || $(wc -l <"$scratch/items") -le 10 ]] || say "Only the first keys of each kind are shown: --dry-run -o json lists all."
         [[ -z $dry && $(json_field "$answer" reason) != undelete-nothing ]] || { set_history_result keys; return; }
         # The newest change in a backup location moves on while the user reads the plan.
@@ -174,6 +132,6 @@ undelete_command() {
     fi
     state="Some keys may have been written, and the command may still be running in $pod. To finish it: $(same_command)"
     progress "writing the keys from $pod"
-    call_history --yes || agent_failed "Any keys that were written remain, and it is safe to run the command again."
+    call_history call_agent --yes || agent_failed "Any keys that were written remain, and it is safe to run the command again."
     set_history_result keys
 }

@@ -24,10 +24,7 @@ hosts_flag() { migrate_flag "$@"; }
 # Prints the host names that members use for this pod: those its agent advertises, else those in its headless Service.
 names_of() { # SITE POD
     local site=$1 pod=$2 url service space
-    for where in initContainers containers; do
-        url=$(statefulset_field "$site" "{.spec.template.spec.${where}[?(@.name==\"usher\")].env[?(@.name==\"USHER_PEER_URL\")].value}")
-        [ -z "$url" ] || break
-    done
+    url=$(of_usher 'env[?(@.name=="USHER_PEER_URL")].value' "$site")
     if [ -n "$url" ]; then
         url=${url#*://} url=${url%%:*}
         space=$(statefulset_field "$site" '{.metadata.namespace}')
@@ -84,7 +81,6 @@ print_hosts() { # SITE OTHER-SITE
 
 hosts_command() {
     local aliases source
-    state='Nothing was changed.'
     progress "reading the addresses of the source and the target"
     check_move_flags
     print_hosts source target

@@ -7,10 +7,9 @@ error_file='' # carries `last_error` out of a subshell
 #   object, array   reads one such value, and prints a line "PATH<tab>VALUE" for each scalar in it, such as "snapshots.0.bytes<tab>4096"
 #   sequence        reads any number of objects, and prints them like the elements of an array
 #   lines           reads any number of objects, and prints each as one line of JSON
-# The path "snapshots.#" has the length of that array. A null has an empty VALUE. Control characters become spaces, and so does a line
-# break unless the character NEWLINE replaces it.
-read_json() { # object|array|sequence|lines [NEWLINE]
-    LC_ALL=C awk -v mode="$1" -v newline="${2:- }" '
+# The path "snapshots.#" has the length of that array. A null has an empty VALUE. Control characters become spaces.
+read_json() { # object|array|sequence|lines
+    LC_ALL=C awk -v mode="$1" '
         function reject() { is_bad = 1; exit }
         function emit(path, text) { if (mode != "lines") lines[++count] = path "\t" text }
         function code_at(text, at,   i, code) {
@@ -19,7 +18,6 @@ read_json() { # object|array|sequence|lines [NEWLINE]
             return code
         }
         function utf8(code,   text, limit) {
-            if (code == 10) return newline
             if (code < 32 || (code >= 127 && code < 160)) return " "
             if (code < 128) return sprintf("%c", code)
             if (code >= 55296 && code < 57344) code = 65533
@@ -30,7 +28,7 @@ read_json() { # object|array|sequence|lines [NEWLINE]
             while ((at = index(text, "\\")) > 0) {
                 done = done substr(text, 1, at - 1); c = substr(text, at + 1, 1); text = substr(text, at + 2)
                 if (index("\"\\/", c)) done = done c
-                else if (index("bfnrt", c)) done = done (c == "n" ? newline : " ")
+                else if (index("bfnrt", c)) done = done " "
                 else if (c != "u") reject()
                 else {
                     code = code_at(text, 1); low = substr(text, 5, 2) == "\\u" ? code_at(text, 7) : 0
@@ -97,14 +95,17 @@ read_json() { # object|array|sequence|lines [NEWLINE]
 }
 
 # Like read_json, followed by an awk PROGRAM that finds each VALUE in json[PATH]. The program does not run if the input is invalid.
-query_json() { # object|array|sequence PROGRAM [NEWLINE]
+query_json() { # object|array|sequence PROGRAM
     local values
-    values=$(read_json "$1" "${3:-}") || return
+    values=$(read_json "$1") || return
     LC_ALL=C awk -F'\t' '{ json[$1] = $2 "" } END { '"$2"' }' <<<"$values"
 }
 
 # Fails if JSON is not an object, or has no scalar at PATH.
 json_field() { query_json object 'if (!("'"$2"'" in json)) exit 1; print json["'"$2"'"]' <<<"$1"; } # JSON PATH
+json_items() { # JSON PATH: prints each scalar of that array on a line. Fails if there is no such array
+    query_json object 'at = "'"$2"'."; if (!((at "#") in json)) exit 1; for (n = 0; n < json[at "#"] + 0; n++) print json[at n]' <<<"$1"
+}
 is_json() { read_json object <<<"$1" >/dev/null; }
 
 # Prints OBJECT, which must have a field, with FIELDS before its own.

@@ -54,11 +54,11 @@ leave_names() {
 
 # Fails, with advice, if the target cannot reach the source's addresses, in which case DNS names cannot help.
 addresses_reach() {
-    local urls findings
+    local urls answer
     [ -n "$names_keeper" ] || return 0
     urls=$(addresses source "${source_service#*/}" "$from_set" | awk '!seen[$1]++ { print "http://" ($2 ~ /:/ ? "[" $2 "]" : $2) ":2380" }' | paste -sd, -)
-    findings=$(usher preflight --reach="$urls" --output=json 2>/dev/null)
-    has_finding name silent <<<"$findings" || return 0
+    call_preflight --reach="$urls" >/dev/null 2>&1
+    json_items "$answer" findings | grep -x silent >/dev/null || return 0
     say "  The pods in context $to cannot reach the source at $urls."
     say "  Allow that traffic in your routes, firewalls and NetworkPolicies, or give each pod its own Service."
     say "  These commands create internal load balancers on AWS, Azure, Google Cloud and Yandex Cloud."

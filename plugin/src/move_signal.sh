@@ -2,7 +2,6 @@
 # their containers before. No rendering of the chart contains that ConfigMap, so neither a rollback nor a sync removes it.
 
 signal_of() { statefulset_field "$1" '{.spec.template.spec.volumes[?(@.name=="migration-signal")].configMap.name}'; } # SITE: nothing if it has none
-object_uid() { kubectl_at "$1" get "$2" "$3" --ignore-not-found -o 'jsonpath={.metadata.uid}'; } # SITE KIND NAME
 
 # Prints "POD/CONTAINER-IDS" for each pod of the site. A pod without an ID has never started.
 pods_with_container_ids() { # SITE

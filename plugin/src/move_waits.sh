@@ -53,7 +53,7 @@ explain_wait() { # REASON QUORUM
     explain_pods target "$2" || is_explained=yes
     explain_pods source "$2" || is_explained=yes
     if [ "$1" = order-no-quorum ]; then
-        network=$(within_seconds 30 usher preflight --output=json 2>/dev/null | show_findings)
+        network=$(agent_limit=30 call_preflight 2>/dev/null)
     else
         network=$(within_seconds 30 usher move network 2>/dev/null)
     fi

@@ -1,6 +1,147 @@
-# Fallback for pods of the first release, whose agents print no JSON and do not support restore requests. They restore
-# only with the permit restore= and --restore-from, so the plugin has to stop the StatefulSet and edit its template. The conditions
-# under which it refuses to are in fallback_checks.sh.
+# All that the plugin does only for agents that list no capabilities (docs/upgrades.md, Older builds). Their text no longer changes,
+# so this file may read it.
+
+# --- capabilities ---
+# Returns like has_capability. A flag is recognized by a command that came with the same release.
+old_agent_has() { # NAME
+    local name=$1 text
+    case $name in
+        --for-plugin) return 1 ;;
+        --list | --from-cluster) name=restore ;; # a later agent without the flag rejects it by name
+        --decryption-key | --new-volume | --reset-root-password | --to-revision | --to-time) name=undelete ;;
+    esac
+    text=$(within_seconds 20 usher "$name" --help 2>&1) && return
+    [[ $text == *"etcd-usher: no such command: $name"* ]] || return 2
+    return 1
+}
+is_first_release() { agent_lacks restore; }
+
+# Exits if the agent's age explains why it has rejected these flags of a restore. --join got its value together with --to-revision.
+refuse_newer_flags() { # FLAGS...
+    local flag
+    for flag in "$@"; do
+        case $flag in
+            --join=* | --reset-root-password) ;;
+            --to-* | --decryption-key=*) flag=${flag%%=*} ;;
+            *) continue ;;
+        esac
+        ! agent_lacks --to-revision || fail "etcd-usher in $pod is too old for $flag. Upgrade etcd-usher in all pods of $to_set first. Nothing was changed." 3
+    done
+}
+
+# --- results, derived from the text ---
+released_shrink_result='files are (no larger than they have to be|small)' released_verify_result='all voters hold the same keys'
+
+prints_no_result() { # COMMAND FORMAT-FLAG
+    case $1/$2 in
+        */--for-plugin | remove-member/*) agent_lacks --for-plugin ;;
+        shrink/* | snapshot/* | verify/*) is_first_release ;;
+        *) return 1 ;;
+    esac
+}
+
+# Takes the place of exec_agent: prints the agent's text on standard error, and the result that a current agent would give.
+exec_old_agent() { # COMMAND FORMAT-FLAG [FLAGS...]
+    set -- "$1" "${@:3}"
+    case "$* " in
+        archives*) old_archives "$@" ;;
+        preflight*) old_preflight "$@" --output=table ;;
+        remove-member*) old_removal retire "${@:2}" ;;
+        snapshot*' --list '*) old_snapshot_list "$@" ;;
+        snapshot*) expect_phrase ' SHA-256 [0-9a-f]{64}| is whole: ' "$@" ;;
+        changes*) expect_phrase '^(Read revisions|There is no change)' "$@" ;;
+        shrink*) expect_phrase "$released_shrink_result" "$@" ;;
+        verify*) expect_phrase "$released_verify_result" "$@" ;;
+    esac
+}
+
+# Keeps the text in the file `text`, and returns the agent's exit code.
+show_old_text() { # COMMAND [FLAGS...]
+    local line
+    exec_agent "$@" 2>&1 | tee "$scratch/text" | while IFS= read -r line; do
+        case $line in
+            'Our peer port is open'*--reach=*) say "{\"reach\":$(json_string "${line##*--reach=}")}" ;;
+            'Nothing stops the move'* | 'To mend before the move'*) ;;
+            *) say "${line/who was to go is out: /}" ;;
+        esac
+    done >&2
+    return "${PIPESTATUS[0]}"
+}
+text_has() { grep -qE "$1" "$scratch/text"; }
+expect_phrase() { show_old_text "${@:2}" && text_has "$1" && say '{"ok":true,"message":null}'; } # PHRASE COMMAND [FLAGS...]
+
+old_preflight() {
+    local status ok=true has_ignored=false names
+    show_old_text "$@"
+    status=$?
+    if text_has '^To mend before the move'; then ok=false; else text_has '^Nothing stops the move' || return "$status"; fi
+    ! text_has '^ +IGNORED by' || has_ignored=true
+    names=$(sed -nE 's/^(stop|warn|note) .*\(([a-z0-9-]+)\)$/\2/p' "$scratch/text")
+    say "{\"ok\":$ok,\"findings\":$(json_strings $names),\"has_ignored\":$has_ignored}"
+}
+
+old_removal() {
+    local ids
+    expect_phrase 'who was to go is out' "$@" >/dev/null || return
+    ids=$(sed -n 's/^would remove .* (\([0-9a-f][0-9a-f]*\), .*/\1/p' "$scratch/text")
+    [ -n "$ids" ] || ! text_has '^would ' || return 1
+    say "{\"ok\":true,\"members\":$(json_strings $ids)}"
+}
+
+# The table takes a second call, which a deletion must not make.
+old_archives() {
+    local json status ok=false
+    json=$(exec_agent "$@" --output=json) && ok=true
+    status=$?
+    case $ok/$* in
+        true/archives | true/*--dry-run) expect_phrase '[0-9] archives? \(' "$@" 2>&1 >/dev/null || return ;;
+        true/*) json_field "$json" message ;;
+    esac
+    with_json_fields "\"ok\":$ok" "$json"
+    return "$status"
+}
+
+# The table has no closing line, so the JSON output has to confirm the number of its rows.
+old_snapshot_list() {
+    local rows
+    rows=$(exec_agent "$@" --output=json | query_json object 'print json["snapshots.#"] + json["changes.ranges.#"] + json["changes.gaps.#"]') || return
+    show_old_text "$@" < <(print_backup_input "$2") || return
+    [ "$(grep -cE '^([0-9TZ:-]+|restorable|gap)  ' "$scratch/text")" -ge "$rows" ] && say '{"ok":true}'
+}
+
+# --- permits of the first release ---
+# Prints a question as `etcd-usher question` does, from a message that ends with the command that writes a permit.
+question_in_prose() { # TEXT
+    local found
+    found=$(sed -n "s/.* patch configmap \([^ ]*\) --type=merge -p 'data: {permit: \([^}]*\)}'.*/\1 \2/p" <<<"$1")
+    say "{\"message\":$(json_string "$1"),\"permit\":$(json_string "${found#* }"),\"config_map\":$(json_string "${found%% *}")}"
+}
+
+# A sidecar knows its current decision. An init container that waits logs it every 10 s.
+question_of_old_pod() {
+    local text
+    if [ "$container" = usher ]; then
+        text=$(usher status 2>/dev/null </dev/null) && is_json "$text" && question_in_prose "$(json_field "$text" last_decision.text)"
+    else
+        text=$(kubectl_target logs "$pod" -c "$container" --tail=1 2>/dev/null) && question_in_prose "$text"
+    fi
+}
+
+# `retire` ends with the advice to stop the member's pod, which `move` has done. Only the display depends on this released phrase.
+without_retire_advice() { sed '/^who was to go is out/d'; }
+
+# The first release's `move` prints lines of STEP NUMBER MEMBER REASON TEXT, and calls the site that loses its members
+# "old" even in a rollback.
+steps_from_released_pod() { # WORD...
+    local lines
+    lines=$(within_seconds 30 usher move "$@" 2>/dev/null) && ! grep -vqE '^[a-z-]+ [0-9]+ [0-9a-f-]+ [a-z0-9-]+ .' <<<"$lines" || return 1
+    [ -z "$back" ] || lines=$(sed 's/new side/NEW/g; s/old side/new side/g; s/NEW/old side/g' <<<"$lines")
+    sed -E 's/^([^ ]+ ){4}/&unknown /' <<<"$lines"
+}
+
+# --- the old restore method ---
+# Agents of the first release restore only with the permit restore= and --restore-from, so the plugin has to stop the StatefulSet and
+# edit its template.
 first_pod() {
     local start
     start=$(statefulset_field target '{.spec.ordinals.start}')
@@ -73,11 +214,6 @@ until_all_ended() {
     done
 }
 
-record_name() {
-    local setting
-    setting=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value')
-    say "${setting#configmap:}"
-}
 record_field() { kubectl_target get configmap "$record" -o "jsonpath={.data.$1}"; }
 
 # Ready pods do not prove success: they may have restarted the old cluster.
@@ -182,63 +318,106 @@ download_newest_volume() {
     take_snapshot "$what" "${newest#* }" --from-volume || fail "the download is incomplete. Nothing was changed"
 }
 
-# False only if the agent itself says that it does not know the command. A failed or lost connection proves nothing.
-has_command() { # COMMAND
-    case $(within_seconds 20 usher "$1" --help 2>&1) in *"etcd-usher: no such command: $1"*) return 1 ;; esac
-}
-is_first_release() { ! has_command restore; }
-needs_newer_agent() { fail "$1 needs a newer etcd-usher in the pods of $to_set. Nothing was changed." 3; }
-
-# Exits unless the command succeeds and its text contains PHRASE, an extended regular expression.
-expect_phrase() { # PHRASE COMMAND [FLAGS...]
-    local phrase=$1
-    shift
-    make_scratch
-    usher "$@" 2>&1 </dev/null | tee "$scratch/text" | agent_text
-    agent_exit=${PIPESTATUS[0]}
-    [ "$agent_exit" -ne 0 ] || ! grep -qE "$phrase" "$scratch/text" || return 0
-    case $agent_exit in 2 | 3 | 4) ;; *) agent_exit=1 ;; esac
-    fail "etcd-usher in $pod did not confirm that $command succeeded." "$agent_exit"
-}
-verify_in_old_pod() { expect_phrase 'all voters hold the same keys' verify; }
-defrag_in_old_pod() { expect_phrase 'files are (no larger than they have to be|small)' shrink "$@"; }
-save_in_old_pod() { expect_phrase ' SHA-256 [0-9a-f]{64}' snapshot "$1"; }
-check_in_old_pod() { expect_phrase ' is whole: ' snapshot "$1" --check; }
-
-# Prints a question as `etcd-usher question` does, from a message that ends with the command that writes a permit.
-question_in_prose() { # TEXT
-    local found
-    found=$(sed -n "s/.* patch configmap \([^ ]*\) --type=merge -p 'data: {permit: \([^}]*\)}'.*/\1 \2/p" <<<"$1")
-    say "{\"message\":$(json_string "$1"),\"permit\":$(json_string "${found#* }"),\"config_map\":$(json_string "${found%% *}")}"
+# Agents up to commit cf6b3d6 also take a silent sidecar for an old one, so only the named pod's own answer counts. Selects that pod.
+names_old_agent() {
+    local name reporter=$pod
+    [ "$(answer_word reason)" = restore-old-agent ] || return 1
+    name=$(answer_word pod) state='Nothing was changed.'
+    progress "asking $name which commands it supports"
+    enter "$name" && is_first_release && was_referred=yes && return
+    fail "etcd-usher in $reporter gets no usable response from the agent of $name, so that member cannot be stopped for the $command. Nothing was changed.
+  Check the container \"usher\" and port 2383 of that pod, and run the command again: $(printed_kubectl target describe pod "$name")" 3
 }
 
-# A sidecar knows its current decision. An init container that waits logs it every 10 s.
-question_of_old_pod() {
-    local text
-    if [ "$container" = usher ]; then
-        text=$(usher status 2>/dev/null </dev/null) && is_json "$text" && question_in_prose "$(json_field "$text" last_decision.text)"
-    else
-        text=$(kubectl_target logs "$pod" -c "$container" --tail=1 2>/dev/null) && question_in_prose "$text"
-    fi
+# --- when the old restore method refuses ---
+# Agents of the first release check almost nothing themselves, and whatever the plugin cannot observe counts as unsafe.
+situation='' # "CLUSTER-ID/quorum" or "CLUSTER-ID/outage", as check_old_cluster found it
+was_referred='' # a newer agent was asked first, and its only objection was the old agent
+
+refuse_old_method() { fail "the old restore method is refused: $1. Nothing was changed." 3; } # CAUSE
+
+# Each of these conditions would lose volumes, restore the wrong snapshot, or keep the pods from starting again.
+refuse_unsafe_settings() {
+    local policy partition bootstrap cause=''
+    { policy=$(statefulset_field target '{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}') && partition=$(statefulset_field target '{.spec.updateStrategy.rollingUpdate.partition}') &&
+        bootstrap=$(of_usher 'env[?(@.name=="USHER_BOOTSTRAP")].value'); } || fail "cannot read the StatefulSet $to_set; see kubectl's error above"
+    [ "$policy" != Delete ] || cause='scaling to 0 would delete all volumes. Set persistentVolumeClaimRetentionPolicy.whenScaled to Retain'
+    [ "${partition:-0}" -eq 0 ] || cause='the first pod would keep its old settings. Set updateStrategy.rollingUpdate.partition to 0'
+    [ "$bootstrap" != never ] || cause='no pod may bootstrap a cluster. Set USHER_BOOTSTRAP to record'
+    [ -z "$(of_usher 'env[?(@.name=="USHER_EXPECT_CLUSTER_ID")].value')" ] || cause='the new cluster would be refused. Remove USHER_EXPECT_CLUSTER_ID'
+    [ -z "$cause" ] || refuse_old_method "$cause, or upgrade etcd-usher"
+    ! has_migrated_away || refuse_old_method "the members of $to_set have migrated away, so it would create a second cluster. Run the command at the target"
+    ! is_gone "$(first_pod)" || refuse_old_method "it bootstraps in $(first_pod), which --gone excludes. Start that pod, with a new volume if its own is lost, and remove it from --gone"
 }
 
-# --- migration with pods of the first release ---
-released_shrink_result='files are (no larger than they have to be|small)' released_verify_result='all voters hold the same keys'
-
-rejects_output_flag() { case $1 in *'--output: no such flag'* | *'--output: not a flag'*) return 0 ;; esac; return 1; } # LINE
-
-# `retire` ends with the advice to stop the member's pod, which `move` has done. Only the display depends on this released phrase.
-without_retire_advice() { sed '/^who was to go is out/d'; }
-
-# The first release's `move` prints lines of STEP NUMBER MEMBER REASON TEXT, and calls the site that loses its members
-# "old" even in a rollback.
-steps_from_released_pod() { # WORD...
-    local lines
-    lines=$(within_seconds 30 usher move "$@" 2>/dev/null) && ! grep -vqE '^[a-z-]+ [0-9]+ [0-9a-f-]+ [a-z0-9-]+ .' <<<"$lines" || return 1
-    [ -z "$back" ] || lines=$(sed 's/new side/NEW/g; s/old side/new side/g; s/NEW/old side/g' <<<"$lines")
-    sed -E 's/^([^ ]+ ){4}/&unknown /' <<<"$lines"
+# Prints the volume whose mount contains DIRECTORY; nothing if there is none.
+volume_at() { # DIRECTORY
+    each_of_usher volumeMounts '{.name} {.mountPath}' | directory=$1/ awk '
+        { sub(/\/*$/, "/", $2) }
+        index(ENVIRON["directory"], $2) == 1 && length($2) > longest { longest = length($2); name = $1 }
+        END { print name }'
 }
 
-released_reach_url() { # LINE of preflight: prints the URL if the line announces the open peer port
-    case $1 in 'Our peer port is open'*--reach=*) say "${1##*--reach=}" ;; *) return 1 ;; esac
+# An emptyDir, a generic ephemeral volume and an inline CSI volume are deleted with their pod.
+refuse_temporary_volumes() {
+    local lasting temporary data wal directory volume volumes=.spec.template.spec.volumes
+    { lasting=$(statefulset_field target "{.spec.volumeClaimTemplates[*].metadata.name} {${volumes}[?(@.persistentVolumeClaim)].name} {${volumes}[?(@.hostPath)].name}") &&
+        temporary=$(statefulset_field target "{${volumes}[?(@.emptyDir)].name}{${volumes}[?(@.ephemeral)].name}{${volumes}[?(@.csi)].name}"); } ||
+        fail "cannot read the StatefulSet $to_set; see kubectl's error above"
+    [[ -z ${lasting// /} || -n $temporary ]] || return 0
+    data=$(of_usher 'env[?(@.name=="USHER_DATA_DIR")].value') wal=$(of_usher 'env[?(@.name=="USHER_WAL_DIR")].value')
+    data=${data:-$(of_usher 'env[?(@.name=="ETCD_DATA_DIR")].value')} wal=${wal:-$(of_usher 'env[?(@.name=="ETCD_WAL_DIR")].value')}
+    for directory in "${data:-/var/lib/etcd}" ${wal:+"$wal"}; do
+        volume=$(volume_at "$directory")
+        [[ -n $volume && " $lasting " == *" $volume "* ]] ||
+            refuse_old_method "scaling to 0 would delete the data, because $directory is not on a persistent volume${volume:+ (the volume \"$volume\" ends with its pod)}. Upgrade etcd-usher one pod at a time, which needs a quorum, or restore into a new StatefulSet with restore.from"
+    done
+}
+
+# Sets `source_digest`. A second run would discard the writes since the first, and replace the archives of the original data.
+refuse_repetition() { # CLUSTER-ID
+    local last
+    source_digest=$(if [ -f "$what" ]; then tail -c 32 "$what"; else say "$what"; fi | sha256 | cut -c-16)
+    last=$(statefulset_field target '{.metadata.annotations.etcd-usher\.io/restored}') || fail "cannot read the StatefulSet $to_set; see kubectl's error above"
+    [[ -n $again || -z $1 || $last != */$source_digest || $last == $1/* ]] ||
+        refuse_old_method "$to_set was already restored from $what. To discard the writes since then and restore it a second time, add --again"
+}
+
+# Reads the agent's status. Prints "quorum" if a linearizable read succeeds, and the ID of each member whose etcd runs.
+signs_of_life() {
+    query_json object '
+        if (!("ready_checks.#" in json)) exit 1
+        for (n = 0; n < json["ready_checks.#"] + 0; n++)
+            if (json["ready_checks." n ".name"] == "quorum-read" && json["ready_checks." n ".ok"] == "true") print "quorum"
+        for (n = 0; n < json["cluster.members.#"] + 0; n++) {
+            at = "cluster.members." n "."
+            if (json[at "is_healthy"] != "true" && json[at "has_no_quorum"] != "true") continue
+            if (json[at "id"] == "") exit 1
+            print json[at "id"]
+        }'
+}
+
+# Asks every pod, and sets `situation`. Leaves `old_pod` selected.
+check_old_cluster() {
+    local name names status sign signs='' recorded found=outage
+    progress "checking the members of $to_set"
+    names=$(usable_pods) || fail "cannot list the pods in $(namespace_text). $state"
+    for name in $names; do
+        enter "$name" || refuse_old_method "$name does not respond, and may hold newer data or keep running. Start it. To continue without that pod and its data, add --gone=${gone:+$gone,}$name"
+        [ -n "$was_referred" ] || is_first_release || refuse_old_method "$name may run a newer etcd-usher, which has not checked this $command. Run the command again"
+        # An init container has no status, and its etcd does not run. The agent's exit code only repeats what the status says.
+        status=$(within_seconds 20 usher status --output=json 2>/dev/null)
+        signs="$signs $(signs_of_life <<<"$status")" || [ "$container" = usher-init ] ||
+            refuse_old_method "the status of $name cannot be read, so it is unknown which members still run. Run the command again. To continue without that pod and its data, add --gone=${gone:+$gone,}$name"
+    done
+    recorded=$(kubectl_target get configmap "$record" -o 'jsonpath={.data}') || fail "cannot read the set record $record; see kubectl's error above"
+    for sign in $signs; do
+        [ "$sign" != quorum ] || { found=quorum; continue; }
+        [[ $recorded == *"$sign"* ]] ||
+            refuse_old_method "the member $sign is running and is not recorded as a pod of $to_set, so the old cluster could continue beside the new one. Stop the members at the other sites first"
+    done
+    situation=$(record_field cluster-id)/$found
+    enter "$old_pod" || fail "cannot run a command in $old_pod. $state" 3
+    [[ $command == rescue || $found == quorum || -n $allow_older || $(ask_for_newest) == *'no volume with data was heard of'* ]] ||
+        refuse_old_method "the cluster has no quorum, and a volume may hold newer data than the snapshot. To restore the newest volume, run \`$(own_set_command rescue)\`. To restore the snapshot anyway, add --allow-older"
 }

@@ -1,6 +1,6 @@
 # Progress during long steps, the message after Ctrl-C, and cleanup.
 activity='' has_ticker='' exit_handlers='' scratch=''
-state='' # what Ctrl-C prints: what has been changed so far, and how to resume (see same_command)
+state='Nothing was changed.' # what Ctrl-C prints: what has been changed so far, and how to resume (see same_command)
 
 # Names the current activity, such as "waiting for etcd-1 to start". Until the next call, it is printed on standard error every 4 s with its
 # duration, even while kubectl blocks, and each minute with the way out of the wait. An empty text stops that.

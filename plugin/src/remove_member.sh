@@ -1,4 +1,4 @@
-# `kubectl usher remove-member MEMBER...`. The agent decides. It is called as `retire`, because agents of all releases know that spelling.
+# `kubectl usher remove-member MEMBER...`. The agent decides.
 remove_member_help() {
     cat <<TEXT
 usage: kubectl usher remove-member MEMBER... [-n NAMESPACE] [FLAGS]
@@ -24,28 +24,13 @@ TEXT
 remove_member_operands() { say MEMBER; }
 remove_member_flag() { target_flag "$@"; }
 
-# Shows the agent's text as it comes, keeps it in the file `removal`, and returns the agent's exit code.
-call_retire() { # SECONDS WORD...
-    within_seconds $(($1 + 20)) usher retire --timeout="$1s" "${@:2}" 2>&1 | tee "$scratch/removal" |
-        sed 's/^etcd-usher retire:/etcd-usher remove-member:/; s/who was to go is out: //' | agent_text
-    return "${PIPESTATUS[0]}"
-}
-
-removal_failed() { # EXIT-CODE
-    case $1 in
-        2 | 3) fail "the removal was refused. $state" "$1" ;;
+call_removal() { # SECONDS WORD...
+    local agent_limit=$(($1 + 20))
+    call_agent remove-member --timeout="$1s" "${@:2}" || case $agent_exit in
+        2 | 3) fail "the removal was refused. $state" "$agent_exit" ;;
         4 | 143) fail "the removal timed out. It needs a quorum: check $(own_set_command status). If the quorum is lost permanently, see \`kubectl usher rescue --help\`. $state" 4 ;;
-        *) fail "etcd-usher in $pod returned no complete result. $state" ;;
+        *) agent_failed "$state" ;;
     esac
-}
-
-# Sets `member_ids`. The last line of the agent proves that `kubectl exec` has not lost a part of the plan.
-plan_removal() { # MEMBER...
-    progress "checking the members from $pod"
-    call_retire 20 --dry-run "$@" || removal_failed $?
-    grep -q 'who was to go is out' "$scratch/removal" || removal_failed 1
-    member_ids=$(sed -n 's/^would remove .* (\([0-9a-f][0-9a-f]*\), .*/\1/p' "$scratch/removal" | paste -sd' ' -)
-    [ -n "$member_ids" ] || ! grep -q '^would ' "$scratch/removal" || removal_failed 1
 }
 
 # shellcheck disable=SC2086 # one word for each member
@@ -55,23 +40,22 @@ remove_member_command() {
     for member in "$@"; do
         case $member in '' | -*) usage_error "\"$member\" is not the name or the ID of a member." ;; esac
     done
-    state='Nothing was changed.'
     outage_advice="A removal needs a quorum, so start the pods first. If their volumes are lost, see \`kubectl usher restore --help\`."
-    make_scratch
     enter_target
-    plan_removal "$@"
+    progress "checking the members from $pod"
+    call_removal 20 --dry-run "$@"
+    member_ids=$(json_items "$answer" members | paste -sd' ' -) || fail_for_missing_field members
     if [ -z "$member_ids" ]; then
         say "There is no member to remove. $state"
     elif [ -n "$dry" ]; then
         say "This was a dry run: nothing was changed."
     else
         say "A removed member cannot start again with its data."
-        confirm "Remove these members from the cluster of $to_set in $(namespace_text)?"
+        confirm "Remove these members ($member_ids) from the cluster of $to_set in $(namespace_text)?"
         state="Some members may have been removed. To continue: $(own_set_command remove-member $member_ids)"
         progress "removing the members from $pod"
         # By ID: a new member may have taken the name while the user read the plan.
-        call_retire 120 $member_ids || removal_failed $?
-        grep -q '^who was to go is out' "$scratch/removal" || removal_failed 1
+        call_removal 120 $member_ids
     fi
     [ -z "$dry" ] || is_dry=true
     result="{\"ok\":true,\"dry_run\":$is_dry,\"members\":$(json_strings $member_ids)}"

@@ -39,27 +39,24 @@ replace_flag() { # FLAG VALUE
 # shellcheck disable=SC2046,SC2086 # one word for each pod
 enter_for_replace() {
     progress "connecting to a pod of $to_set"
-    enter_if can_replace $(grep -vxF "$subject" <<<"$target_pods") || enter_if can_replace $(grep -xF "$subject" <<<"$target_pods") || {
+    enter_if knows_command $(grep -vxF "$subject" <<<"$target_pods") || enter_if knows_command $(grep -xF "$subject" <<<"$target_pods") || {
         enter_any $target_pods
-        has_command replace || needs_newer_agent replace
+        require_capability replace
     }
 }
-can_replace() { run_in_either_container "$1" replace --help; }
 
 # An older agent has no flag --new-volume, and does not check the free space either.
 ask_to_replace() { # FLAG...
-    if [ -n "$new_volume" ] && usher replace --help </dev/null 2>/dev/null | grep -E '^ +--new-volume' >/dev/null; then set -- "$@" --new-volume; fi
+    [ -z "$new_volume" ] || agent_lacks --new-volume || set -- "$@" --new-volume
     call_agent replace "$subject" "$@" </dev/null
 }
-
-uid_of() { kubectl_target get "$1" "$2" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # KIND NAME
 
 # Sets `claims` to lines of "NAME UID", for those that the StatefulSet creates again.
 find_claims() {
     local templates name uid
     templates=$(statefulset_field target '{.spec.volumeClaimTemplates[*].metadata.name}') || fail "cannot read the StatefulSet $to_set. $state"
     for name in $templates; do
-        uid=$(uid_of pvc "$name-$subject") || fail "cannot read the PersistentVolumeClaim $name-$subject. $state"
+        uid=$(object_uid target pvc "$name-$subject") || fail "cannot read the PersistentVolumeClaim $name-$subject. $state"
         [ -z "$uid" ] || claims="$claims${claims:+$'\n'}$name-$subject $uid"
     done
 }
@@ -76,7 +73,7 @@ claims_state() {
     local name old uid found=deleted
     while read -r name old; do
         [ -n "$name" ] || continue
-        { uid=$(uid_of pvc "$name" 2>/dev/null) && [ "$uid" != "$old" ]; } || return 0
+        { uid=$(object_uid target pvc "$name" 2>/dev/null) && [ "$uid" != "$old" ]; } || return 0
         [ -n "$uid" ] || found=missing
     done <<<"$claims"
     say "$found"
@@ -135,13 +132,13 @@ confirm_replacement() {
 # call.
 remove_member() { # PLAN
     local asked_about
-    pod_uid=$(uid_of pod "$subject") || fail "cannot read the pod $subject. $state"
+    pod_uid=$(object_uid target pod "$subject") || fail "cannot read the pod $subject. $state"
     state="The member of $subject may have been removed, but the pod was not deleted. To continue: $(same_command)"
     while :; do
         progress "removing the member of $subject"
         ask_to_replace --expect-plan="$1" --dry-run=false || agent_failed "The pod was not deleted. To try again: $(same_command)"
         asked_about=$pod_uid
-        pod_uid=$(uid_of pod "$subject") || fail "cannot read the pod $subject. $state"
+        pod_uid=$(object_uid target pod "$subject") || fail "cannot read the pod $subject. $state"
         [ "$pod_uid" != "$asked_about" ] || return 0
         [ "$pod" != "$subject" ] || enter_for_replace
     done
@@ -165,7 +162,6 @@ remove_and_delete() {
 }
 
 replace_command() {
-    state='Nothing was changed.'
     [ -z "$only_waits" ] || [ -z "$new_volume$dry" ] || usage_error "--wait cannot be combined with --new-volume or --dry-run."
     find_target_of_pod "$@"
     enter_for_replace

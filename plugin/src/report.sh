@@ -104,10 +104,8 @@ find_report_target() {
     fi
     [ -z "$target_named" ] || return 0
     sets=$({ grep ' usher ' <<<"$found_pods" | cut -d/ -f2 | sed -n 's/-[0-9][0-9]*$//p'; within_seconds "$report_limit" usher_sets; } | sort -u | paste -sd, -)
-    case $is_listed/$sets in
-        yes/) fail "no StatefulSet in $(namespace_text) runs etcd-usher. Select another namespace with -n, or name a deleted one with --set." 3 ;;
-        *,*) fail "several StatefulSets in $(namespace_text) run etcd-usher: select one with --set (${sets//,/, })." 2 ;;
-    esac
+    [ "$is_listed/$sets" != yes/ ] || fail "no StatefulSet in $(namespace_text) runs etcd-usher. Select another namespace with -n, or name a deleted one with --set." 3
+    refuse_several_sets "$sets"
     to_set=${sets:-$to_set}
 }
 

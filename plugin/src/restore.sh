@@ -3,20 +3,6 @@
 # finds a pod to run it in, and acts on the fields of its JSON answer.
 answer='' answer_text='' last_printed='' after_refusal='Nothing was changed.'
 
-# Prints the S3 credentials that are in the Secret now. They may differ from those that a running pod got at its start.
-current_s3_credentials() {
-    local name secret key value where variables=''
-    for where in initContainers containers; do
-        variables="$variables{range .spec.template.spec.${where}[?(@.name==\"usher\")].env[*]}{.name} {.valueFrom.secretKeyRef.name} {.valueFrom.secretKeyRef.key}{\"\\n\"}{end}"
-    done
-    variables=$(statefulset_field target "$variables") || return 1
-    while read -r name secret key; do
-        case $name/$key in AWS_*/?*) ;; *) continue ;; esac
-        value=$(kubectl_target get secret "$secret" -o "go-template={{with .data}}{{with index . \"$key\"}}{{base64decode .}}{{end}}{{end}}" 2>/dev/null </dev/null) || return 1
-        say "$name = $value"
-    done <<<"$variables"
-}
-
 is_gone() { case ,$gone, in *,"$1",*) return 0 ;; esac; return 1; } # POD
 
 # A pod that was declared lost may still answer, but is not used.
@@ -26,14 +12,12 @@ usable_pods() {
     for name in $names; do is_gone "$name" || say "$name"; done
 }
 
-can_restore() { run_in_either_container "$1" restore --help; }
-
 # Selects an agent of the first release only if no other one responds, because it cannot run the checks.
 # shellcheck disable=SC2086 # one word for each pod
 find_restore_pod() {
     local names
     names=$(usable_pods)
-    enter_if can_restore $names || enter $names
+    enter_if knows_command $names || enter $names
 }
 
 await_restore_pod() {
@@ -49,15 +33,7 @@ await_restore_pod() {
 
 # The agent has rejected its command line or its settings, so repeating the call cannot help.
 fail_for_usage() { # FLAGS...
-    local flag
-    for flag in "$@"; do
-        case $flag in
-            --join=* | --reset-root-password) [[ $answer_text == *"${flag%%=*}"[:=]* ]] || continue ;;
-            --to-* | --decryption-key=*) flag=${flag%%=*}; [[ $answer_text == *"$flag: no such flag"* ]] || continue ;;
-            *) continue ;;
-        esac
-        fail "etcd-usher in $pod is too old for $flag. Upgrade etcd-usher in all pods of $to_set first. Nothing was changed." 3
-    done
+    refuse_newer_flags "$@"
     fail "etcd-usher in $pod rejected the command: $answer_text"$'\n'"$state" 2
 }
 
@@ -77,20 +53,14 @@ call_restore() { # FLAGS...; standard input is passed on
     last_printed=$answer_text
     [ -n "$answer" ]
 }
-exec_restore() { kubectl_target exec -i "$pod" -c "$container" -- etcd-usher restore --output=json ${gone:+--gone="$gone"} "$@"; }
+exec_restore() { exec_agent restore --output=json ${gone:+--gone="$gone"} "$@"; }
 
-# The pods may hold older credentials than their Secret.
 ask_with_source() { # FLAGS...
-    local keys
     set -- "$@" ${allow_older:+"$allow_older"} ${again:+"$again"} ${reset_password:+"$reset_password"}
-    set -- "$@" ${from_cluster:+"$from_cluster"} ${moment:+"$moment"} ${key_file:+--decryption-key=-}
     progress "waiting for the checks of etcd-usher in $pod"
-    case $what in
-        '') call_restore "$@" "${action:---from-volume}${join_id:+=$join_id}" </dev/null ;;
-        s3://*) keys=$(current_s3_credentials) || keys=''; call_restore "$@" ${keys:+--s3-credentials=-} "$what" < <(print_decryption_key; say "$keys") ;;
-        file:/*) call_restore "$@" "$what" < <(print_decryption_key) ;;
-        *) say "uploading $what to $pod"; call_restore "$@" - < <(print_decryption_key; cat -- "$what") ;;
-    esac
+    [ -n "$what" ] || { call_restore "$@" "${action:---from-volume}${join_id:+=$join_id}" </dev/null; return; }
+    prepare_backup_input "$what"
+    call_restore "$@" ${backup_flags[@]+"${backup_flags[@]}"} "$(agent_source "$what")" < <(print_backup_input "$what")
 }
 
 # The agent names the pod that is to bootstrap. That pod stays selected, so a confirmed snapshot is uploaded only to it.
@@ -160,16 +130,6 @@ show_log_of() { # POD
     { within_seconds 5 kubectl_target logs "$1" -c usher --tail=1; within_seconds 5 kubectl_target logs "$1" -c etcd --tail=1; } 2>&1 | plain | readable_log | cut -c -1000 | sed 's/^/    /'
 }
 
-# If the agent's last line is about the clients, it tells the user what is left to do, so nothing follows it.
-report_success() {
-    local last=${answer_text##*$'\n'}
-    progress ''
-    case $last in
-        *client* | *Client*) say "${answer_text%"$last"}Done."; say "$last" ;;
-        *) say "${answer_text:+$answer_text$'\n'}Done." ;;
-    esac
-}
-
 # An init container exits when its member starts, which kills the command. It is then repeated in another pod.
 follow() {
     local request failures since=$SECONDS
@@ -193,7 +153,9 @@ follow() {
     done
     handle_answer
     [ "$(answer_word reason)" = restore-complete ] || return 0
-    if [ -z "$dry" ]; then report_success; else say "$answer_text"; fi
+    progress ''
+    say "$answer_text"
+    [ -n "$dry" ] || say Done.
 }
 
 # The pods of a migration's source would rejoin a target that still runs, so they are not started before this check.
@@ -271,7 +233,7 @@ choose_set() {
     esac
     others=$(usher_pods) || fail "cannot list the pods in $(namespace_text). $state"
     others=$({ cut -d' ' -f1 <<<"$others"; usher_sets; } | grep -vx -e '' -e "$to_set" | sort -u | paste -sd, -)
-    case $others in *,*) fail "several StatefulSets in $(namespace_text) run etcd-usher: select one with --set (${others//,/, })." 2 ;; esac
+    refuse_several_sets "$others"
     to_set=${others:-$to_set}
     [ -n "$others" ] || require_set
     [ -z "$others" ] || say "Using the StatefulSet $to_set."
@@ -283,22 +245,10 @@ require_set() {
     [ -n "$found" ] || fail "there is no StatefulSet $to_set in $(namespace_text). Select it with --set and -n. $state" 3
 }
 
-# Agents up to commit cf6b3d6 also take a silent sidecar for an old one, so only the named pod's own answer counts. Selects that pod.
-names_old_agent() {
-    local name reporter=$pod
-    [ "$(answer_word reason)" = restore-old-agent ] || return 1
-    name=$(answer_word pod) state='Nothing was changed.'
-    progress "asking $name which commands it supports"
-    enter "$name" && is_first_release && was_referred=yes && return
-    fail "etcd-usher in $reporter gets no usable response from the agent of $name, so that member cannot be stopped for the $command. Nothing was changed.
-  Check the container \"usher\" and port 2383 of that pod, and run the command again: $(printed_kubectl target describe pod "$name")" 3
-}
-
 restore_command() {
     local plan=''
     check_restore_flags
     trap interrupted TERM
-    state='Nothing was changed.'
     at_exit set_restore_result
     progress "reading the StatefulSet"
     if [ -n "$target_named" ]; then require_set; else choose_set; fi

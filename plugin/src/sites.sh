@@ -18,6 +18,7 @@ print_and_run_kubectl() { # SITE ARGUMENT...: prints the kubectl command, and ru
     [ -n "$dry" ] || kubectl_at "$@" >/dev/null
 }
 statefulset_field() { kubectl_at "$1" get statefulset "$(set_of "$1")" --ignore-not-found -o "jsonpath=$2"; } # SITE JSONPATH
+object_uid() { kubectl_at "$1" get "$2" "$3" --ignore-not-found -o 'jsonpath={.metadata.uid}' </dev/null; } # SITE KIND NAME
 
 # Prints REPLICAS:FULL-SIZE:agent|plain. The full size is kept in an annotation of the StatefulSet from the first step
 # on.
@@ -41,12 +42,19 @@ missing() {
     fi
 }
 
-pod_template_field() { statefulset_field target "{.spec.template.spec.$1}"; }
-of_usher() { # FIELD: prints it for the usher container, whether that is an init container or a regular one
-    local value
-    value=$(pod_template_field "initContainers[?(@.name==\"usher\")].$1")
-    [ -n "$value" ] || value=$(pod_template_field "containers[?(@.name==\"usher\")].$1")
-    printf %s "$value"
+of_usher() { # FIELD [SITE]: prints it for the usher container, whether that is an init container or a regular one
+    local field="[?(@.name==\"usher\")].$1"
+    statefulset_field "${2:-target}" "{.spec.template.spec.initContainers$field}{.spec.template.spec.containers$field}"
+}
+each_of_usher() { # LIST JSONPATH: prints a line for each item in that list of the usher container
+    local items="[?(@.name==\"usher\")].${1}[*]}$2{\"\\n\"}{end}"
+    statefulset_field target "{range .spec.template.spec.initContainers$items{range .spec.template.spec.containers$items"
+}
+
+record_name() {
+    local setting
+    setting=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value')
+    say "${setting#configmap:}"
 }
 
 pods_of() { # SITE: prints its pods, except terminating and completed ones

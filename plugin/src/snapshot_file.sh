@@ -20,14 +20,20 @@ is_intact() { # FILE
     bytes=$(wc -c <"$1") && [ "$bytes" -gt 32 ] &&
         [ "$(head -c $((bytes - 32)) "$1" | sha256 | cut -c-64)" = "$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')" ]
 }
+
+# FILE appears only when it is complete; an existing file is kept until then. Returns the exit code for the plugin.
 take_snapshot() { # FILE [MEMBER FLAG]
-    local try file=$1
-    shift
-    partial_file=$file.part
+    local try
+    partial_file=$1.part.$$
     at_exit remove_partial_file
     for try in 1 2 3; do
-        usher snapshot - "$@" >"$file.part" && is_intact "$file.part" && mv "$file.part" "$file" && return
-        [ "$try" = 3 ] || say "  the snapshot download is incomplete; retrying"
+        usher snapshot - "${@:2}" 2>&1 >"$partial_file" </dev/null | agent_text
+        agent_exit=${PIPESTATUS[0]}
+        case $agent_exit in
+            0) ! is_intact "$partial_file" || { mv -- "$partial_file" "$1"; return; } ;;
+            2 | 3 | 4) return "$agent_exit" ;;
+        esac
+        say "The download is incomplete (attempt $try of 3)."
     done
     return 1
 }

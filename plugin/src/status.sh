@@ -145,7 +145,6 @@ status_command() {
     local context_list i pids='' candidates='' report='' summary='' summary_json='' warning='' set_names='' has_several_sets=''
     [ -n "$contexts" ] || contexts=$(current_context) || exit
     case ,$contexts, in *,,*) usage_error "--contexts: \"$contexts\" contains an empty name." ;; esac
-    state='Nothing was changed.'
     IFS=, read -ra context_list <<<"$contexts"
     [ ${#context_list[@]} -eq 1 ] || refuse_single_cluster_flags
     make_scratch

@@ -36,6 +36,7 @@ usher_pods() {
 }
 
 namespace_text() { say "${to_space:+namespace $to_space of }context $to"; }
+refuse_several_sets() { [[ $1 != *,* ]] || fail "several StatefulSets in $(namespace_text) run etcd-usher: select one with --set (${1//,/, })." 2; } # NAME,...
 
 # Sets `to`, `to_set`, and `target_pods` to the names of its pods. Without --set, there has to be only one StatefulSet with etcd-usher.
 find_target() {
@@ -46,8 +47,7 @@ find_target() {
     sets=$(cut -d' ' -f1 <<<"$found" | sort -u | paste -sd, -)
     case $target_named/$sets in
         /) fail "no pod in $(namespace_text) runs etcd-usher. Select another namespace with -n.${outage_advice:+ $outage_advice}" 3 ;;
-        /*,*) fail "several StatefulSets in $(namespace_text) run etcd-usher: select one with --set (${sets//,/, })." 2 ;;
-        /*) to_set=$sets ;;
+        /*) refuse_several_sets "$sets"; to_set=$sets ;;
     esac
     target_pods=$(awk -v set="$to_set" '$1 == set { print $2 }' <<<"$found")
     [ -n "$target_pods" ] || fail "no pod of the StatefulSet \"$to_set\" in $(namespace_text) runs etcd-usher.${sets:+ StatefulSets that do: ${sets//,/, }.}${outage_advice:+ $outage_advice}" 3
@@ -73,42 +73,3 @@ enter_any() { # POD...
 
 # shellcheck disable=SC2086 # one word for each pod
 enter_target() { find_target; enter_any $target_pods; }
-
-# Runs a command of the agent with --output=json, and shows its text as it comes. Sets `answer` to its result, or to nothing if that is
-# incomplete, and `agent_exit`. Standard input is passed on. True only if the result, which is the last object, says "ok".
-call_agent() { # COMMAND [FLAGS...]
-    make_scratch
-    kubectl_target exec -i "$pod" -c "$container" -- etcd-usher "$1" --output=json "${@:2}" 2>&1 >"$scratch/answer" | agent_text
-    agent_exit=${PIPESTATUS[0]}
-    read_answer
-}
-
-# Sets `answer` to the last object that the agent has printed, and writes those before it to the file `items`, one on each line.
-read_answer() {
-    read_json lines <"$scratch/answer" >"$scratch/objects"
-    sed '$d' "$scratch/objects" >"$scratch/items"
-    answer=$(tail -n 1 "$scratch/objects")
-    case $(json_field "$answer" ok) in true) return 0 ;; false) ;; *) answer='' ;; esac
-    return 1
-}
-
-# Prints a field of `answer` that is a name, an ID or a number. Fails if it is missing, empty or anything else.
-answer_word() { json_field "$answer" "$1" | LC_ALL=C grep -xE '[A-Za-z0-9._-]+'; } # PATH
-fail_for_missing_field() { # PATH
-    fail "the response of etcd-usher in $pod has no valid field \"$1\". Check that the plugin's version matches the agent's: $(own_command version). $state"
-}
-
-agent_text() {
-    local line
-    plain | while IFS= read -r line; do
-        case $line in 'command terminated with exit code'*) ;; 'etcd-usher '*': '*) say "$line" >&2 ;; *) say "$line" ;; esac
-    done
-}
-
-# Exits after call_agent has failed, with the agent's exit code.
-agent_failed() { # CONSEQUENCE
-    result=$answer
-    case $agent_exit in 2 | 3 | 4) ;; *) agent_exit=1 ;; esac
-    [ -n "$answer" ] || fail "etcd-usher in $pod returned no complete result. $1" "$agent_exit"
-    fail "$command failed ($(json_field "$answer" reason)). $1" "$agent_exit"
-}

@@ -18,10 +18,8 @@ TEXT
 verify_flag() { target_flag "$@"; }
 
 verify_command() {
-    state='Nothing was changed.'
     enter_target
     progress "comparing the members from $pod"
-    is_first_release && { verify_in_old_pod; return; }
     call_agent verify </dev/null || agent_failed "$state"
     result=$answer
 }

@@ -33,7 +33,6 @@ version_command() {
     [ "$output" = json ] || say "kubectl usher: $plugin_version"
     [ -z "$client_only" ] || { result="{\"ok\":true,\"plugin\":\"$plugin_version\"}"; return; }
     result="{\"ok\":false,\"plugin\":\"$plugin_version\"}"
-    state='Nothing was changed.'
     to=$(current_context) || exit
     progress "reading the pods in $to"
     found=$(usher_pods) || fail "cannot list the pods in $(namespace_text)."

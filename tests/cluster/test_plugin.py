@@ -83,7 +83,7 @@ def test_the_last_pod_ends_while_it_is_asked(bed, context):
 
     def end_at_verify(verb, arguments):
         if agent_command(verb, arguments) == "verify":
-            compared_in.append(arguments[0])
+            compared_in.append(arguments[arguments.index("-c") - 1])
             east.remove("pods", last.name)
     east.kubectl.intercept = end_at_verify
     done = start_move(east, "--back", "--clients=moved", "--snapshot=none").wait()
@@ -179,8 +179,9 @@ def test_steps_do_not_depend_on_messages(person):
 
 @pytest.mark.slow
 @pytest.mark.one_version
-def test_pods_of_the_first_release(person):
-    old = programs_of("e1081cf")
+@pytest.mark.parametrize("commit", ["e1081cf", "efef1dad"])
+def test_pods_of_an_earlier_release(person, commit):
+    old = programs_of(commit)
     said, scaled = person({}, "--snapshot=none", "--dry-run", programs=old)
     assert "scale statefulset etcd --replicas=0" in said and "incomplete" not in said and not scaled, said
     said, scaled = person({}, "--snapshot=none", programs=old)

@@ -58,6 +58,35 @@ def test_snapshots(bed, install):
     assert usher("snapshot", "list").code == 1
 
 
+@pytest.mark.one_version
+@pytest.mark.parametrize("commit", [None, *(pytest.param(commit, marks=pytest.mark.slow) for commit in ("cf6b3d6", "efef1dad", "402abd4c"))])
+def test_the_tables_come_from_the_agent(bed, install, commit):
+    (pod,), backups = bed.set(1), bed.folder / "backups"
+    pod.programs = commit and programs_of(commit)
+    west = install([pod])
+    archive, location = pod.data / "usher-archive-20260101T000000Z-replaced-c1", f"file:{backups}"
+    backups.mkdir()
+    archive.mkdir()
+    (archive / "db").write_text("old data")
+    put(pod, "deleted")
+    revision = int(call(pod.client, "/v3/kv/deleterange", {"key": encode("deleted")})["header"]["revision"])
+
+    def text_of(*arguments):
+        done = west.kubectl.usher(*arguments)
+        assert done.code == 0 and '"ok"' not in done.output, done.output
+        return done.output
+
+    assert location in text_of("snapshot", "list", location), "an empty location is no error"
+    assert "SHA-256" in text_of("snapshot", "save", location) and "SHA-256" in text_of("snapshot", "verify", location)
+    assert west.exec(pod, "snapshot", location, "--list").stdout.decode() in text_of("snapshot", "list", location)
+    assert commit == "cf6b3d6" or re.search(rf"undelete.* --to-revision[= ]{revision - 1}\b", text_of("changes"))
+    assert re.search(rf"(?s){archive.name}.*kubectl usher archives etcd-0 --context .* --delete-replaced", text_of("archives"))
+    assert "deleted 1 archive" in text_of("archives", "etcd-0", "--delete", archive.name, "-y") and not archive.exists()
+    refused = west.kubectl.usher("archives", "etcd-0", "--delete", archive.name, "-y", "-o", "json")
+    assert (refused.code, result_of(refused)["reason"]) == (3, "archive-not-found")
+    assert "no member to remove" in text_of("remove-member", "8e9e05c52164694e", "-y")
+
+
 def test_verify_defrag_status_and_version(bed, install):
     pod, = bed.set(1)
     west = install([pod])

@@ -20,8 +20,10 @@ case " $* " in
     *' apply '*) cat >/dev/null ;;
     *' get pods '*' name '*) printf 'pod/etcd-0\npod/etcd-1\npod/web-abc\n' ;;
     *' get pods '*) printf '%s\n' "${PODS-etcd/etcd-0//True/ usher etcd }" ;;
+    *' etcd-usher version --output=json '*) echo '{"capabilities":["archives","changes","question","replace","restore","undelete",
+        "--decryption-key","--for-plugin","--from-cluster","--list","--new-volume","--to-revision"]}' ;;
     *' etcd-usher version '*) echo 'etcd-usher 9.9.9' ;;
-    *' --output=json '*) echo "working$TEXT" >&2; sleep "${SLEEP:-0}"; printf '%s\n' "$ANSWER" ;;
+    *' --output=json '* | *' --for-plugin '*) echo "working$TEXT" >&2; sleep "${SLEEP:-0}"; printf '%s\n' "$ANSWER" ;;
 esac
 """
 THREE_PODS = """
@@ -30,6 +32,7 @@ THREE_PODS = """
 *' get pods '*) printf 'etcd/etcd-%s//True/ usher etcd \\n' 0 1 2 ;;
 *' get statefulset etcd '*'{.spec.replicas} {'*) echo '3 usher etcd' ;;
 """
+OLD_AGENT = "*' etcd-usher version --output=json '*) exit 2 ;;"  # it lists no capabilities
 
 
 def with_three_pods(*cases):

@@ -176,7 +176,7 @@ def test_progress_and_ctrl_c(user):
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
 def test_a_killed_plugin_reports_no_success_and_leaves_no_process(user, number):
     process = user.start("verify -o json", SLEEP="2", ANSWER="")
-    while "--output=json" not in "".join(user.calls):
+    while "verify --output=json" not in "".join(user.calls):
         time.sleep(0.05)
     process.send_signal(number)
     assert '"ok":true' not in process.communicate(timeout=60)[0]  # returns only when no child holds the pipes

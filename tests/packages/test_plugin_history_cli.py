@@ -4,6 +4,7 @@ import json
 import shlex
 
 import pytest
+from kubectl_stub import OLD_AGENT
 from test_plugin_cli import shipped, user  # noqa: F401
 from test_plugin_restore_cli import COMPLETES, OTHER_MEMBER, requests, user_with  # noqa: F401
 
@@ -28,7 +29,7 @@ def with_key(user, text=f"\ufeff# public key: age1...\r\n\r\n {PRIVATE_KEY}\r\n#
 def test_a_key_reaches_the_agent_unchanged(user_with, key):
     user = user_with(RECORDS)
     assert user.run(f"changes --prefix={shlex.quote(key)} --keys")[0] == 0
-    assert agent_words(user) == ["changes", "--output=json", f"--prefix={key}", "--keys"]
+    assert agent_words(user) == ["changes", "--for-plugin", f"--prefix={key}", "--keys"]
     assert user.run(f"undelete -y --to-revision 7 -- {shlex.quote(key)}")[0] == 0
     assert agent_words(user) == ["undelete", "--output=json", "--yes", "--to-revision=7", "--", key]
 
@@ -88,25 +89,30 @@ def json_lines(*objects):
     return "\n".join(json.dumps(one, separators=(",", ":")) for one in objects)
 
 
-def test_the_table_of_changes(user):
-    key, time = r"""$'/a\x00","prefix":"b","deletes":9'""", "2026-12-31T23:59:00.123Z"
-    lines = [{"revision": 4710, "time": time, "puts": 1, "deletes": 0, "key": key, "key_base64": "L2E="},
-             {"revision": 2 ** 53 + 1, "time": None, "puts": 0, "deletes": 14000, "prefix": "/app/", "prefix_base64": "L2E="}]
-    answer = json_lines(*lines, {"ok": True, "first_revision": 4000, "last_revision": 2 ** 53 + 1, "largest_delete": lines[1]})
-    out = user.run("changes", ANSWER=answer)[1]
-    assert [row.split() for row in out.splitlines()[2:4]] == [["4710", time, "1", "0", key], [str(2 ** 53 + 1), "-", "0", "14000", "/app/*"]]
-    assert f"--to-revision {2 ** 53}" in out and "--from LOCATION" in out
-    assert json.loads(user.run("changes -o json", ANSWER=answer)[1])["changes"] == lines
-    answer = json_lines({"revision": 7, "time": None, "type": "delete", "key": "/a", "key_base64": "L2E="}, {"ok": True})
-    assert user.run("changes --keys", ANSWER=answer)[1].split()[1:] == ["REVISION", "TIME", "TYPE", "KEY", "7", "-", "delete", "/a"]
+def test_the_changes_become_an_array_of_the_result(user):
+    lines = [{"revision": 4710, "key": r"""$'/a\x00","prefix":"b"'"""}, {"revision": 2 ** 53 + 1, "prefix": "/app/"}]
+    assert json.loads(user.run("changes -o json", ANSWER=json_lines(*lines, {"ok": True}))[1])["changes"] == lines
 
 
-def test_the_list_shows_ranges_and_gaps(user):
-    span = {"cluster": "c1", "first_revision": 5, "last_revision": 9}
-    answer = json_lines({"ok": True, "snapshots": [{"place": name, "bytes": 1} for name in "ab"], "changes": {"ranges": [span], "gaps": [span]}})
-    rows = [row.split() for row in user.run("snapshot list s3://b/p", ANSWER=answer)[1].splitlines()]
-    assert [row[-2:] for row in rows[2:4]] == [["-", "a"], ["-", "b"]]
-    assert [row[:4] for row in rows[6:8]] == [["restorable", "5", "9", "c1"], ["gap", "5", "9", "c1"]] and rows[8][0] == "warning:"
+@pytest.mark.parametrize("line", ["changes", "snapshot list s3://b/p", "snapshot verify s3://b/p", "snapshot save s3://b/p", "archives"])
+def test_the_text_of_the_agent_needs_a_result_after_it(user, line):
+    code, out, _ = user.run(line, ANSWER='any \x1b[2Jtable\n{"ok":true}')
+    assert code == 0 and out.endswith("any [2Jtable\n")
+    for truncated in ("any table", 'any table\n{"ok":true', '{"ok":true}\nany table'):
+        assert user.run(line, ANSWER=truncated)[0] == 1
+
+
+@pytest.mark.parametrize("rows, code", [(2, 0), (1, 1)])
+def test_a_truncated_list_of_an_older_agent_is_no_success(user_with, rows, code):
+    table = "2026-12-31T23:59:00Z  7  1.0 kB  c1  s3://b/p/a\n" * rows
+    user = user_with(OLD_AGENT, f"*' --list ') echo '{table}' ;;")
+    assert user.run("snapshot list s3://b/p", ANSWER='{"ok":true,"snapshots":[{},{}]}')[0] == code
+
+
+@pytest.mark.parametrize("version, code", [('{"capabilities":["changes-2"]}', 3), ('{"capabilities":["restore"', 0), ("{}", 0), ("", 0)])
+def test_only_a_complete_list_proves_that_a_capability_is_missing(user_with, version, code):
+    user = user_with(f"*' version --output=json '*) echo '{version}' ;;")
+    assert user.run("changes")[0] == code and not [call for call in user.calls if "--help" in call]
 
 
 @pytest.mark.parametrize("start", [b"age-encryption.org/v1", b"\x1f\x8b\x08"])
@@ -118,7 +124,7 @@ def test_an_encoded_file_is_not_called_damaged(user_with, start):
 
 
 def lacks_commands(*names):
-    return "\n".join(f"*' etcd-usher {name} '*) echo 'etcd-usher: no such command: {name}' >&2; exit 2 ;;" for name in names)
+    return OLD_AGENT + "\n".join(f"*' etcd-usher {name} '*) echo 'etcd-usher: no such command: {name}' >&2; exit 2 ;;" for name in names)
 
 
 @pytest.mark.parametrize("flag", ["--to-revision=7", "--to-time=2026-12-31T23:59:00Z", "--decryption-key=backup.key"])
@@ -127,7 +133,7 @@ def test_an_older_agent_does_not_restore_without_the_flag(user_with, flag, agent
     name = flag.split("=")[0]
     rejects = f"*' restore --output=json'*) echo 'etcd-usher restore: {name}: no such flag (see --help)' >&2; exit 2 ;;"
     user = with_key(user_with("*' get pods '*) ;;" if "no pod" in agent else "",
-                              rejects if agent == "knows restore" else lacks_commands("restore")))
+                              rejects + lacks_commands("undelete") if agent == "knows restore" else lacks_commands("restore")))
     code, _, err = user.run(f"restore --from etcd.db -y {flag}")
     assert code == 3 and name in err and "Nothing was changed" in err
     assert not [call for call in user.calls if " scale " in call or " annotate " in call]
@@ -146,5 +152,5 @@ def test_an_older_agent_is_named(user_with, line):
 
 
 def test_one_current_agent_is_enough(user_with):
-    user = user_with("*' etcd-'[01]' '*' undelete '*) echo 'etcd-usher: no such command: undelete' >&2; exit 2 ;;")
+    user = user_with("*' etcd-'[01]' '*' undelete '*) echo 'etcd-usher: no such command: undelete' >&2; exit 2 ;;", OLD_AGENT)
     assert user.run("undelete /a -y")[0] == 0 and " exec -i etcd-2 " in user.calls[-1]

@@ -7,6 +7,7 @@ import random
 import subprocess
 
 import pytest
+from kubectl_stub import OLD_AGENT
 from test_plugin_cli import REPLACES, shipped, step, user  # noqa: F401
 from test_plugin_restore_cli import user_with  # noqa: F401
 
@@ -84,7 +85,7 @@ def test_a_migration_is_not_complete_without_a_result_of_the_comparison(user_wit
 @pytest.mark.parametrize("line, answer, field", [
     ("replace etcd-0 -y", {"ok": True, "member": "c1"}, "plan"), ("replace etcd-0 -y", {"ok": True, "plan": "c1", "other": {"member": "c1"}}, "member"),
     ("rescue", {"step": "confirm", "reason": "restore-confirm", "other": {"plan": "c1"}}, "plan"),
-    ("undelete /a --from s3://b/p", {"ok": True, "reason": "undelete-plan"}, "revision")])
+    ("undelete /a --from s3://b/p", {"ok": True, "reason": "undelete-plan"}, "revision"), ("remove-member a -y", {"ok": True}, "members")])
 def test_nothing_is_changed_without_a_plan(user_with, line, answer, field):
     user = user_with()
     code, _, err = user.run(line, ANSWER=json.dumps(answer, separators=(",", ":")))
@@ -108,19 +109,18 @@ def test_a_missing_permit_field_is_unknown(user_with, answer, code):
     assert user.run("approve etcd-0 -y")[0] == code
 
 
-FINDING = {"name": "a-check", "severity": "warn", "sentence": 'not "severity": "stop"', "seen": "", "fix": "Nothing", "paste": "one\ntwo", "members": []}
-
-
-def test_the_findings_of_preflight(user):
-    for text in spellings([FINDING]):
-        assert shell(user, "show_findings", text) == (0, 'warn  not "severity": "stop" (a-check)\n      one\n        two\n')
-    for findings, code in (([], 0), ([{}], 1), ([{**FINDING, "severity": "fatal"}], 1), ([{}, {**FINDING, "severity": "stop"}, FINDING], 3)):
-        assert shell(user, "show_findings", json.dumps(findings))[0] == code
+@pytest.mark.parametrize("agent, ending, code", [
+    ("", '{"ok":true,"findings":["silent"]}', 0), ("", '{"ok":false,"findings":["silent"]}', 3), ("", "Nothing stops the move;", 1),
+    (OLD_AGENT, "Nothing stops the move;", 0), (OLD_AGENT, "To mend before the move: 1", 3), (OLD_AGENT, "Nothing", 1)])
+def test_the_result_of_preflight(user_with, agent, ending, code):
+    user = user_with(agent, f"*' preflight '*) echo 'warn  a finding (silent)\n{ending}' ;;")
+    out = shell(user, 'TMPDIR=.; call_preflight; echo "=$?"; json_items "$answer" findings')[1]
+    assert out.startswith("warn  a finding (silent)\n") and out.endswith("=1\n" if code == 1 else f"={code}\nsilent\n")
 
 
 def test_the_findings_of_the_source_do_not_complete_those_of_the_target(user_with):
-    ignored = json.dumps([{**FINDING, "ignored": True}], indent=2)
-    user = user_with(f"*' preflight --reach='*) printf '%s\\n' '{ignored}' ;;", """*' preflight '*) echo '{"reach":"http://etcd-0:2380"}' >&2; echo '[' ;;""",
+    ignored = 'warn  a finding\n{"ok":true,"has_ignored":true}'
+    user = user_with(f"*' preflight --for-plugin --reach='*) printf '%s\\n' '{ignored}' ;;", """*' preflight '*) echo '{"reach":"http://etcd-0:2380"}' >&2; echo '[' ;;""",
                      "*' get pods '*Succeeded*) printf '%s\\n' etcd/etcd-0/ db/db-0/ ;;", "*' shrink '*) exit 1 ;;")
     code, out, err = user.run("migrate --from-set db --to-set etcd --snapshot none", ANSWER=json.dumps(step("prepare"), separators=(",", ":")))
     assert code == 1 and "From the source pod db-0" in out and "checks could not run" in err
@@ -130,7 +130,7 @@ def test_the_findings_of_the_source_do_not_complete_those_of_the_target(user_wit
 def test_the_old_restore_method_needs_the_status_of_each_pod(user_with, status, is_refused):
     user = user_with("*' etcd-usher restore '*) echo 'etcd-usher: no such command: restore' >&2; exit 2 ;;", f"*' etcd-usher status '*) echo '{status}' ;;",
                      "*USHER_SET_RECORD*) echo configmap:etcd ;;", "*data.cluster-id*) echo c1 ;;", "*volumeClaimTemplates*) echo data ;;",
-                     "*' --check '*) echo 'file:/a.db is whole: 1.0 MB, ' ;;")
+                     "*' --check '*) echo 'file:/a.db is whole: 1.0 MB, ' ;;", OLD_AGENT)
     code, _, err = user.run("restore --from file:/a.db --allow-older --dry-run")
     assert (code, "the status of etcd-0 cannot be read" in err) == ((3, True) if is_refused else (0, False)), err
 

@@ -4,7 +4,7 @@ import subprocess
 import time
 
 import pytest
-from kubectl_stub import with_three_pods
+from kubectl_stub import OLD_AGENT, with_three_pods
 from test_plugin_cli import REPLACES, User, shipped  # noqa: F401
 
 FAILED_NODES = """*' etcd-'[01]' -c '*) echo $$ >>"$HOME/blocked"; exec sleep 100 ;;"""
@@ -93,7 +93,7 @@ def test_pods_that_name_each_other(user_with):
 
 @pytest.mark.parametrize("help_of_the_pod", ["exit 1", "exit 2", "exit 137", "echo usage", "echo 'panic' >&2; exit 2"])
 def test_only_the_named_pod_can_say_that_it_is_old(user_with, help_of_the_pod):
-    user = user_with(answers("etcd-0", "", "refuse", "restore-old-agent", pod="etcd-2"),
+    user = user_with(answers("etcd-0", "", "refuse", "restore-old-agent", pod="etcd-2"), OLD_AGENT,
                      f"*' exec etcd-2 '*' restore --help '*) {help_of_the_pod} ;;")
     code, out, err = user.run("restore --from etcd.db -y")
     assert code == 3 and "describe pod etcd-2" in err and "old restore method" not in out + err
@@ -101,7 +101,7 @@ def test_only_the_named_pod_can_say_that_it_is_old(user_with, help_of_the_pod):
 
 def test_the_refusal_of_a_newer_agent_stands_although_the_first_pod_is_old(user_with):
     user = user_with("*' exec etcd-0 '*' restore '*) echo 'etcd-usher: no such command: restore' >&2; exit 2 ;;",
-                     answers("etcd-1", "", "refuse", "restore-older"))
+                     answers("etcd-1", "", "refuse", "restore-older"), OLD_AGENT)
     code, out, err = user.run("restore --from etcd.db -y")
     assert code == 3 and "restore-older" in err and "old restore method" not in out + err
 
@@ -125,10 +125,10 @@ def test_a_usage_error_names_what_was_meant(user_with, line, hint):
     assert code == 2 and hint in err and not user.calls
 
 
-def test_the_advice_to_restart_clients_comes_last(user_with):
+def test_the_result_of_the_agent_is_printed_once(user_with):
     user = user_with(answers("etcd-0", "--yes", "wait", "restore-stopping", "stopping"),
                      answers("etcd-0", "", "done", "restore-complete", "complete\\nrestart the clients"))
-    assert user.run("restore --from etcd.db -y")[1].endswith("stopping\ncomplete\nDone.\nrestart the clients\n")
+    assert user.run("restore --from etcd.db -y")[1].endswith("stopping\ncomplete\nrestart the clients\nDone.\n")
 
 
 @pytest.mark.parametrize("default, moved, running, templates, chosen", [
