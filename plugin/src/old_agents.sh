@@ -94,7 +94,7 @@ old_archives() {
     json=$(exec_agent "$@" --output=json) && ok=true
     status=$?
     case $ok/$* in
-        true/archives | true/*--dry-run) expect_phrase '[0-9] archives? \(' "$@" 2>&1 >/dev/null || return ;;
+        true/archives | true/*--dry-run) expect_phrase '[0-9] archives? \(' "$@" >/dev/null || return ;;
         true/*) json_field "$json" message ;;
     esac
     with_json_fields "\"ok\":$ok" "$json"

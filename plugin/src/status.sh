@@ -51,7 +51,16 @@ report_of() { # CANDIDATE
     text=$(run_in_candidate "$1" status --output="${output:-table}") && [ -n "$text" ] && { [ "$output" != json ] || is_json "$text"; } && say "$text"
 }
 
-# Prints one report for each cluster. Two StatefulSets have the same cluster during a migration.
+# The pods of such a target have never started, so it has no cluster.
+awaits_migration() { # STATEFULSET
+    local to to_set=$1 i
+    for i in "${!context_list[@]}"; do
+        to=${context_list[i]}
+        ! grep -qs "^$1/" "$scratch/$i" || waits_for_signal target || return 1
+    done
+}
+
+# Prints one report for each cluster. Two StatefulSets have the same cluster during a migration. The file `unknown` lists those without one.
 # shellcheck disable=SC2013,SC2086 # one word for each name or candidate
 report_each_cluster() {
     local name own text id seen=''
@@ -63,6 +72,7 @@ report_each_cluster() {
         [ "$output" = json ] || text=$(first_to_succeed report_of $own)
         if [ -z "$text" ]; then
             warn "no agent of the StatefulSet $name responded, so its state is unknown. For its pods, add --set $name"
+            awaits_migration "$name" || say "$name" >>"$scratch/unknown"
             continue
         fi
         seen="$seen $id"
@@ -142,7 +152,7 @@ summarize_context() { # FILE of status_pods, named by the context's number
 
 # shellcheck disable=SC2086 # one word for each process or candidate
 status_command() {
-    local context_list i pids='' candidates='' report='' summary='' summary_json='' warning='' set_names='' has_several_sets=''
+    local context_list i pids='' candidates='' report='' summary='' summary_json='' warning='' set_names='' has_several_sets='' ok=true
     [ -n "$contexts" ] || contexts=$(current_context) || exit
     case ,$contexts, in *,,*) usage_error "--contexts: \"$contexts\" contains an empty name." ;; esac
     IFS=, read -ra context_list <<<"$contexts"
@@ -172,15 +182,18 @@ status_command() {
     else
         report=$(first_to_succeed report_of $candidates)
     fi
+    [[ -n $report && ! -e $scratch/unknown ]] || ok=false
     if [ "$output" != json ]; then
         [ -z "$report" ] || printf '%s\n\n' "$report"
         printf %s "$summary"
     elif [ -n "$report" ]; then
-        result=$(with_json_fields "\"ok\":true,\"contexts\":[$summary_json]" "$report")
+        result=$(with_json_fields "\"ok\":$ok,\"contexts\":[$summary_json]" "$report")
     else
         result="{\"ok\":false,\"contexts\":[$summary_json]}"
     fi
     [ -z "$warning" ] || say "WARNING: $warning" >&2
-    [ -n "$report" ] || show_pods >&2
+    [ "$ok" = false ] || return 0
+    show_pods >&2
     [ -n "$report" ] || fail "no agent responded in any of these contexts. etcd itself may still be serving clients"
+    fail "the state of these StatefulSets is unknown: $(paste -sd' ' - <"$scratch/unknown")"
 }

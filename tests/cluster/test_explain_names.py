@@ -34,3 +34,12 @@ def test_each_alert_is_explained_with_the_command_that_begins_its_runbook(tmp_pa
     for alert in alerts:
         said = " ".join(subprocess.run([USHER, "explain", alert], cwd=tmp_path, capture_output=True, text=True, check=True).stdout.split())
         assert f"`{commands[alert]}`" in said and f"docs/monitoring.md#{alert.lower()}" in said
+
+
+def test_the_copy_in_the_plugin_has_the_text_of_the_agent(tmp_path):
+    rows = re.findall(r"^([\w-]+)\|(\d*)\|(.*)\|(.*)$", text_of("plugin/kubectl-usher"), re.M)
+    alerts = re.findall(r"- alert: (\w+)", text_of("charts/etcd/templates/monitoring.yaml"))
+    assert len(rows) > 300 and set(alerts) <= {row[0] for row in rows}
+    for name, number, message, step in rows:
+        text = " ".join(subprocess.run([USHER, "explain", number or name], cwd=tmp_path, capture_output=True, text=True, check=True).stdout.split())
+        assert text.split(" Next: ")[0].rstrip(".") == message and (step in text or step.startswith("nothing")), name

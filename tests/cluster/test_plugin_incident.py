@@ -104,5 +104,5 @@ def test_a_report_of_a_running_cluster_and_of_an_outage(bed, install, native_sid
     files = report_of(west)
     assert "pods/etcd-0/status.json: " in files["problems.txt"] and "status.phase: Pending" in files["pods/etcd-0/pod.txt"]
     assert west.record["cluster-id"] in files["set-record.txt"]
-    done = west.kubectl.usher("explain", "voter-away")
-    assert done.code == 1 and "docs/reasons.md" in done.output
+    done = west.kubectl.usher("explain", "data-torn")
+    assert done.code == 0 and "Next: " in done.output
