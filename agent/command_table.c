@@ -57,7 +57,7 @@ const struct command command_table[] = {
                  "etcd-usher preflight --listen-for=60s\n"
                  "etcd-usher preflight --reach=http://10.1.0.1:2380",
      .settings = SETTINGS_FOR_PREFLIGHT,
-     .flags = "etcd-flags ignore-checks listen-for reach output"},
+     .flags = "etcd-flags ignore-checks listen-for reach output for-plugin"},
     {.name = "verify",
      .run = command_admin,
      .admin = &admin_verify_ops,
@@ -226,7 +226,7 @@ const struct command command_table[] = {
                  "etcd-usher snapshot s3://backups/prod --to-revision=4710 --write=before.db",
      .settings = SETTINGS_FOR_SNAPSHOT,
      .flags = "check list write to-revision to-time from-cluster from-volume scheduled snapshot-keep snapshot-keep-for "
-              "output"},
+              "output for-plugin"},
     {.name = "changes",
      .run = command_admin,
      .admin = &admin_changes_ops,
@@ -243,7 +243,7 @@ const struct command command_table[] = {
                  "# From a backup, with times\n"
                  "etcd-usher changes --prefix=/app/ --from=s3://backups/prod",
      .settings = SETTINGS_FOR_CHANGES,
-     .flags = "prefix from from-revision from-time to-revision to-time from-cluster deletes keys output"},
+     .flags = "prefix from from-revision from-time to-revision to-time from-cluster deletes keys output for-plugin"},
     {.name = "undelete",
      .run = command_admin,
      .admin = &admin_undelete_ops,
@@ -304,7 +304,7 @@ const struct command command_table[] = {
                  "# Show what would be deleted of the data that restores replaced\n"
                  "etcd-usher archives --delete-replaced --dry-run",
      .settings = SETTINGS_FOR_ARCHIVES,
-     .flags = "delete delete-replaced dry-run output"},
+     .flags = "delete delete-replaced dry-run output for-plugin"},
     {.name = "init",
      .run = command_init,
      .group = internal,
