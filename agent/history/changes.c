@@ -248,11 +248,11 @@ static void print_summary(const struct listing *listing)
     const struct admin_command *admin = listing->admin;
     const struct changes_list *list = &listing->list;
 
-    if (list->line_count > 0)
+    if (list->line_count > 0 && !admin->settings->is_for_plugin)
         admin_print(admin, "%s", "");
     if (listing->first <= listing->last)
-        admin_print(admin, "Read revisions %" PRIu64 " to %" PRIu64 ". These keys changed in %" PRIu64 " of them.",
-                    listing->first, listing->last, list->revision_count);
+        admin_print(admin, "Read revisions %" PRIu64 " to %" PRIu64 "%s.", listing->first, listing->last,
+                    list->revision_count == 0 ? ": none of them changed these keys" : "");
     else
         admin_print(admin, "There is no change after revision %" PRIu64 ".", listing->last);
     print_table_hints(listing);
