@@ -56,6 +56,20 @@ def test_tls_takes_two_complete_rollouts(running, which):
     assert not running.upgrade(f"tls.{which}.keepPlaintext=true")
 
 
+def test_a_release_keeps_the_name_of_its_statefulset(running):
+    running.install("fullnameOverride=etcd", replicas=1)
+    for settings in ("fullnameOverride=etcd-b", "fullnameOverride=,nameOverride=store"):
+        assert "fullnameOverride: etcd." in running.upgrade(settings)
+    assert not running.upgrade("fullnameOverride=etcd-b,checkUpgrade=false")
+
+
+def test_an_upgrade_that_ends_the_backups_says_so(running):
+    running.install("snapshots.to=s3://backups/prod,snapshots.s3.secretName=s3", replicas=1)
+    for settings, is_ended in (("snapshots.keep=5", False), ("snapshots.keep=null,snapshots.to=,snapshots.s3.secretName=", True)):
+        assert not running.upgrade(settings)
+        assert ("this upgrade ends backups" in running.api.helm("get", "notes", "etcd", "-n", running.space)) == is_ended
+
+
 def test_a_single_member_enables_tls_at_once(running):
     running.install(replicas=1)
     assert "Enable peer TLS" in running.upgrade("tls.peer.enabled=true,replicaCount=3")

@@ -33,6 +33,7 @@ class OrdinaryWalk(guides.Walk):
 
 class Application(Ledger):
     """Logs in as shop. Like etcd's Go client, it ignores its credentials while authentication is disabled."""
+    timeout_s = 7.0  # etcd's own; a login costs it a bcrypt hash
 
     def log_in(self):
         self.headers = {}

@@ -142,6 +142,7 @@ def migrate(user):
     user.restart_application()
     walk.run("Migrate with the plugin / Finish the migration")
     walk.run("Migrate with the plugin / Detach the target")
+    assert "another cluster" in user.type("helm --kube-context east upgrade etcd charts/etcd -f values.yaml", status=1)
     user.type("mv east.yaml values.yaml && kubectl config use-context east")
     delete_source(user, source)
     user.replacements[OBJECT_NAME] = user.release.name

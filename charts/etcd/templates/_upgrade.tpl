@@ -9,6 +9,20 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- with $problems }}
 {{- fail (printf "\n\nThe running cluster cannot take this upgrade in one step. Nothing was changed.\n  - %s\nIf this check is mistaken, for example because a webhook changes the StatefulSet, set checkUpgrade=false.\n" (join "\n  - " .)) }}
 {{- end }}
+{{- else }}
+{{- if and .Release.IsUpgrade (ne (toString .Values.checkUpgrade) "false") }}{{ include "etcd.refuseRename" . }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* Under another name, the pods find neither their volumes nor the set record. A parent chart may have further instances, with other labels. */}}
+{{- define "etcd.refuseRename" -}}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $annotations := .metadata.annotations | default dict }}
+{{- $isOfRelease := and (hasKey $annotations "etcd-usher.io/replica-count") (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) }}
+{{- $hasOurLabel := eq (dig "spec" "selector" "matchLabels" "app.kubernetes.io/name" "" .) (include "etcd.name" $) }}
+{{- if and $isOfRelease (or $hasOurLabel (not (contains "/charts/" $.Template.BasePath))) }}
+{{- fail (printf "\n\nThis upgrade would delete the StatefulSet %s, and start another cluster named %s. Nothing was changed.\nCompare your values file with `helm get values %s`: after a migration, it needs fullnameOverride: %[1]s. To replace the cluster, set checkUpgrade=false.\n" .metadata.name (include "etcd.fullname" $) $.Release.Name) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
