@@ -152,6 +152,7 @@ the agent, because the pods that such an upgrade scales away still need the API 
     {{ include "inject.refuse" (list . "the selector of" $title "does not match the pods, so their names do not resolve. Correct it") }}
   {{ else if not $service.object.spec.publishNotReadyAddresses }}
     {{ include "inject.put" (list (dict "document" $service "path" "/spec" "value" $service.object.spec) "publishNotReadyAddresses" true) }}
-    {{ include "inject.note" (list . "set publishNotReadyAddresses on" $title) }}
+    {{ include "inject.note" (list . "set publishNotReadyAddresses on" (print $title ".")
+        "Set it in your chart too: otherwise a scale-down that skips inject can cost the quorum") }}
   {{ end }}
 {{ end }}
