@@ -31,6 +31,12 @@ read_service() { # SITE SET: prints NAMESPACE/SERVICE
 }
 
 # --- publishing the names of one site in the other ---
+# Other users read this command, so it has none of this user's kubectl flags.
+refresh_line() {
+    local kubectl_flags=()
+    command_for_sites names
+}
+
 name_objects() { # NAMESPACE SERVICE SET ADDRESSES
     local pod address list='' type=IPv4
     case $4 in *:*) type=IPv6 ;; esac
@@ -44,7 +50,7 @@ metadata:
   name: $2
   namespace: $1
   labels: {$label: $3}
-  annotations: {etcd-usher.io/addresses: "$(cut -d' ' -f3 <<<"$4" | sort -r | sed -n 1p)", etcd-usher.io/refresh: $(quoted "$(kubectl_flags=(); command_for_sites names)")}
+  annotations: {etcd-usher.io/addresses: "$(cut -d' ' -f3 <<<"$4" | sort -r | sed -n 1p)", etcd-usher.io/refresh: $(quoted "$(refresh_line)")}
 spec: {clusterIP: None, ports: [{name: client, port: 2379}, {name: peer, port: 2380}]}
 ---
 apiVersion: discovery.k8s.io/v1
