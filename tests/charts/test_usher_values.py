@@ -53,7 +53,7 @@ def test_a_release_of_this_chart(person, tmp_path):
                                  "--set", "extraArgs={--quota-backend-bytes=4294967296,--heartbeat-interval=300},image.tag=v3.5.9,usher.image.repository=mine/usher",
                                  "--set", "resources.requests.cpu=2"))
     code, values, text, said = person()
-    assert code == 0 and not said
+    assert code == 0 and said.count("\n") == 1 and "--values FILE" in said
     assert values["image"]["tag"] == "v3.5.9" and values["usher"]["image"]["repository"] == "mine/usher" and values["persistence"]["size"] == "12Gi"
     assert values["tls"]["client"] == {"enabled": True, "existingSecret": "server", "clientCertAuth": True}
     assert values["tls"]["peer"] == {"enabled": True, "existingSecret": "peer", "clientCertAuth": True}
