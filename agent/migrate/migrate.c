@@ -182,7 +182,9 @@ static void poll_logged_in(struct admin_command *admin)
 
 static enum usher_exit print_next(struct admin_command *admin, struct usher_error *err)
 {
-    struct migrate_facts facts = {.observed = &admin->facts, .record = &admin->usher.record};
+    struct migrate_facts facts = {.observed = &admin->facts,
+                                  .record = &admin->usher.record,
+                                  .we_only_join = admin->settings->join.bootstrap == BOOTSTRAP_NEVER};
     struct migrate_decision decision;
     enum reason previous = REASON_UNKNOWN;
     bool reports_network = admin->settings->operand_count == 1 && strcmp(admin->settings->operands[0], "network") == 0;

@@ -90,6 +90,14 @@ def test_the_last_pod_ends_while_it_is_asked(bed, context):
     assert done.code == 0 and "all voters hold the same keys" in done.output and compared_in == [last.name, TEMPORARY_POD], done.output
 
 
+@pytest.mark.one_version
+def test_a_separate_cluster_is_no_finished_migration(bed, context):
+    west = context("west", bed.grow(bed.set(1)))
+    east = context("east", bed.grow(bed.set(1, "east")))
+    done = start_move(east, "--clients=moved", "--snapshot=none").wait()
+    assert done.code == 3 and "separate" in done.output and west.replicas == 1, done.output
+
+
 def is_whole(file):
     data = file.read_bytes()
     return hashlib.sha256(data[:-32]).digest() == data[-32:]

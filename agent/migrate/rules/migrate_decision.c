@@ -185,6 +185,30 @@ static struct migrate_decision scale_down_source(const struct migrate_facts *fac
     return before_its_pod != NULL ? remove_member(before_its_pod) : remove_dead_or_wait(facts, REASON_MOVE_NOT_HEALTHY);
 }
 
+/* Only a ready pod is listed with its address. */
+static bool may_have_ready_pod(const struct migrate_facts *facts)
+{
+    if (facts->kept_pods == NULL)
+        return true;
+    for (const char *slash = strchr(facts->kept_pods, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
+        if (slash[1] != ',' && slash[1] != '\0')
+            return true;
+    return false;
+}
+
+/* The pods of a separate cluster have no member in this list either. A migration leaves a ready pod without a member
+ * only if that was one of two voters. */
+static struct migrate_decision stop_pods_without_members(const struct migrate_facts *facts,
+                                                         const struct migrate_counts *counts)
+{
+    bool was_one_of_two = facts->clients_have_moved && !facts->source.has_agent && facts->source.replicas == 1 &&
+                          counts->target_voters == 1;
+
+    if (facts->we_are_source || (facts->we_only_join && (was_one_of_two || !may_have_ready_pod(facts))))
+        return scale(MIGRATE_SCALE_SOURCE, REASON_MOVE_OFF, 0);
+    return decided(MIGRATE_REFUSE, REASON_MOVE_SEPARATE);
+}
+
 /* Returns what prevents any step; MIGRATE_UNKNOWN if nothing does. */
 static struct migrate_decision objection(const struct migrate_facts *facts)
 {
@@ -243,7 +267,7 @@ struct migrate_decision migrate_decide(const struct migrate_facts *facts)
     if (counts.source > 0)
         return scale_down_source(facts, &counts);
     if (facts->source.replicas > 0)
-        return scale(MIGRATE_SCALE_SOURCE, REASON_MOVE_OFF, 0);
+        return stop_pods_without_members(facts, &counts);
     return decided(MIGRATE_DONE, REASON_MOVE_DONE);
 }
 

@@ -34,4 +34,8 @@
       "add etcd-usher to that StatefulSet (docs/drop-in.md), so that its pods join again. Then run the same command")  \
     X(994, MOVE_SOURCE_AWAY, "move-source-away", "Move",                                                               \
       "the old side was scaled down before the new side was ready to take over",                                       \
-      "scale the old side back up to its number of members; the migration then continues")
+      "scale the old side back up to its number of members; the migration then continues")                             \
+    X(1700, MOVE_SEPARATE, "move-separate", "Move",                                                                    \
+      "the source's pods have no member in the target's cluster, so they may run a separate one",                      \
+      "keep the source's volumes. If `etcdctl endpoint status -w fields` shows two cluster IDs, install a new target " \
+      "with `join`. Only if you have removed the source's members, scale it to 0 yourself")

@@ -51,8 +51,11 @@ static void begin(size_t old, size_t new_voters, size_t learners)
         add_member(OLD + i, false);
     for (size_t i = 0; i < new_voters + learners; i++)
         add_member(NEW + i, i >= new_voters);
-    facts = (struct migrate_facts){
-        .observed = &command->facts, .record = &command->usher.record, .source = {3, 3, true}, .target = {3, 3, true}};
+    facts = (struct migrate_facts){.observed = &command->facts,
+                                   .record = &command->usher.record,
+                                   .source = {3, 3, true},
+                                   .target = {3, 3, true},
+                                   .we_only_join = true};
 }
 
 static int set_up(void **state)
@@ -121,6 +124,7 @@ static void each_state_has_its_next_step(void **state)
     check(MIGRATE_REMOVE_MEMBER, REASON_MOVE_LEAVE, 0, OLD + 2);
     begin(0, 3, 0);
     facts.source = (struct migrate_site){3, 3, false};
+    facts.kept_pods = "etcd-0/,etcd-1/,etcd-2/";
     check(MIGRATE_SCALE_SOURCE, REASON_MOVE_OFF, 0, 0);
     facts.source.replicas = 0;
     check(MIGRATE_DONE, REASON_MOVE_DONE, 0, 0);
@@ -477,9 +481,31 @@ static void the_source_stays_while_a_member_of_the_target_is_stopping(void **sta
     check(MIGRATE_SCALE_SOURCE, REASON_MOVE_LEAVE, 0, 0);
 }
 
+static void a_source_that_may_be_another_cluster_is_not_stopped(void **state)
+{
+    (void)state;
+    begin(0, 3, 0);
+    check(MIGRATE_REFUSE, REASON_MOVE_SEPARATE, 0, 0);
+    facts.kept_pods = "etcd-0/,etcd-1/10.0.0.1";
+    check(MIGRATE_REFUSE, REASON_MOVE_SEPARATE, 0, 0);
+    facts.kept_pods = "etcd-0/,etcd-1/";
+    facts.we_only_join = false;
+    check(MIGRATE_REFUSE, REASON_MOVE_SEPARATE, 0, 0);
+
+    begin(0, 1, 0);
+    facts.source = (struct migrate_site){1, 1, false};
+    facts.target = (struct migrate_site){1, 1, true};
+    facts.kept_pods = "etcd-0/10.0.0.1";
+    facts.clients_have_moved = true;
+    check(MIGRATE_SCALE_SOURCE, REASON_MOVE_OFF, 0, 0);
+    facts.we_only_join = false;
+    check(MIGRATE_REFUSE, REASON_MOVE_SEPARATE, 0, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_source_that_may_be_another_cluster_is_not_stopped, set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_state_has_its_next_step, set_up, tear_down),
         cmocka_unit_test_setup_teardown(leadership_goes_to_a_caught_up_member_of_the_target, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_unreachable_member_is_not_treated_as_dead, set_up, tear_down),
