@@ -63,6 +63,14 @@ def test_a_release_keeps_the_name_of_its_statefulset(running):
     assert not running.upgrade("fullnameOverride=etcd-b,checkUpgrade=false")
 
 
+def test_a_target_is_detached_only_after_it_has_joined(running):
+    helm(running.api, "install", "etcd", charts.CHART, "-n", running.space, "--set", "join.waitForMigration=true,join.endpoints={http://old:2379}")
+    detach = ("upgrade", "etcd", charts.CHART, "-n", running.space, "--reset-values")
+    assert "empty cluster" in charts.helm(*detach, kubeconfig=str(running.api.kubeconfig)).stderr
+    running.kubectl("patch", "configmap", "etcd-usher", "-p", json.dumps({"data": {"cluster-id": "c1"}}))
+    helm(running.api, *detach)
+
+
 def test_an_upgrade_that_ends_the_backups_says_so(running):
     running.install("snapshots.to=s3://backups/prod,snapshots.s3.secretName=s3", replicas=1)
     for settings, is_ended in (("snapshots.keep=5", False), ("snapshots.keep=null,snapshots.to=,snapshots.s3.secretName=", True)):

@@ -3,7 +3,7 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- define "etcd.checkUpgrade" -}}
 {{- with $live := and (ne (toString .Values.checkUpgrade) "false") (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "etcd.fullname" .)) }}
 {{- $problems := list }}
-{{- range list "etcd.otherChartProblems" "etcd.tlsProblems" "etcd.caProblems" "etcd.trustProblems" "etcd.versionProblems" "etcd.volumeProblems" "etcd.agentProblems" "etcd.patchProblems" }}
+{{- range list "etcd.otherChartProblems" "etcd.detachProblems" "etcd.tlsProblems" "etcd.caProblems" "etcd.trustProblems" "etcd.versionProblems" "etcd.volumeProblems" "etcd.agentProblems" "etcd.patchProblems" }}
 {{- $problems = concat $problems (include . (list $ $live) | splitList "\n" | compact) }}
 {{- end }}
 {{- with $problems }}
@@ -30,6 +30,16 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- define "etcd.otherChartProblems" -}}
 {{- if contains `"mountPath":"/bitnami/etcd","name":"data"` (toJson (last .).spec.template.spec.containers) }}
 {{ printf "the StatefulSet %s is from the Bitnami chart, and this chart would not find its data. Migrate to a new release instead (docs/from-bitnami.md)" (last .).metadata.name }}
+{{- end }}
+{{- end }}
+
+{{- /* Without `join`, the pods of a target that knows no cluster may bootstrap one. */}}
+{{- define "etcd.detachProblems" -}}
+{{- $root := first . }}
+{{- if and (contains `"name":"migration-signal"` (toJson (last .).spec.template.spec.volumes)) (not $root.Values.join.endpoints) (not $root.Values.restore.from) }}
+{{- if not (or (include "etcd.recorded" (list $root "cluster-id")) (include "etcd.readyPods" . | fromJson)) }}
+no pod has joined the source yet, so without `join` they would start an empty cluster. Keep `join` until `kubectl usher migrate` is complete
+{{- end }}
 {{- end }}
 {{- end }}
 
