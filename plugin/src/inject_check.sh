@@ -3,7 +3,6 @@ checked_set='' check_status=0
 
 check_before_injection() {
     local namespace=$to_space
-    state='Nothing was changed.'
     [ -z "$output" ] || usage_error "--check prints no manifests, so it takes no --output."
     if [ -n "$snapshot_file" ]; then
         check_snapshot_file "$snapshot_file"
@@ -41,7 +40,7 @@ check_set() {
     [ "$(set_field losesData)" != true ] || report_check stop "the rollout replaces every member. To accept that, pass --checked=ephemeral-data"
     check_kubernetes_version
     check_running_hooks
-    check_data_directory "$(set_field start)"
+    check_data_directory "$(set_field start)" "$replicas"
     if [ "$(set_field hasReplicas)" = true ] && [ "$(set_field replicas)" != "$replicas" ]; then
         report_check stop "the manifests have $(set_field replicas) replicas, but the StatefulSet has $replicas. Set the same number in your values"
     fi
@@ -96,19 +95,6 @@ check_old_record() {
     grep -qE "^$to_set( .*)? usher " <<<"$found" ||
         report_check stop "an earlier agent has left its set record, which may list this cluster as replaced." \
             "Delete it: $(printed_kubectl target delete configmap "$to_set-usher")"
-}
-
-# A chart that needs --command usually starts etcd with a shell, so its image has one.
-# shellcheck disable=SC2016 # $0 is for that shell
-check_data_directory() { # ORDINAL
-    local path script='if [ -f "$0/member/snap/db" ]; then echo found; else echo missing; fi'
-    path=$(for_pod typedDataDir "$1")
-    [ -n "$path" ] || return 0
-    case $(within_seconds 30 kubectl_target exec "$to_set-$1" -c "$(set_field container)" -- sh -c "$script" "$path" 2>/dev/null) in
-        found) report_check ok "$to_set-$1 has etcd's data in $path" ;;
-        missing) report_check stop "$to_set-$1 has no data of etcd in $path. Give --command the --data-dir that etcd uses now" ;;
-        *) report_check warn "not checked: whether etcd's data is in $path. Compare it with data-dir in etcd's log: with another path, a single member starts an empty cluster" ;;
-    esac
 }
 
 # Prints the node of a ready member that has a required anti-affinity, if there is one.

@@ -68,3 +68,27 @@ def test_a_slow_voter_stops_the_check_without_advice_to_remove_it():
 def test_a_set_record_is_old_only_if_the_cluster_runs_without_agents(variables, is_advised):
     _, said = check(RECORD='{"cluster-id":"c1"}', **variables)
     assert ("delete configmap etcd-usher" in said["stop"]) == is_advised, said
+
+
+DATA_SCRIPT = """
+source plugin/src/inject_check.sh
+source plugin/src/inject_check_data.sh
+plain() { cat; }
+say() { echo "$1"; }
+set_field() { echo /data/a.etcd; }
+within_seconds() { "${@:2}"; }
+kubectl_target() { case $* in exec*) return 1 ;; logs*) echo "$LOG" ;; *workingDir*) echo /data ;; *) echo "$WORDS" ;; esac; }
+check_data_directory 0 "$REPLICAS"
+exit $check_status
+"""
+
+
+@pytest.mark.parametrize("variables, code", [
+    ({"WORDS": "etcd --data-dir=/data/a.etcd"}, 0), ({"WORDS": "etcd --data-dir=/data/a.etcd/old"}, 3),
+    ({"LOG": '{"member-dir":"a.etcd/member"}'}, 0), ({"LOG": '{"member-dir":"b.etcd/member"}', "REPLICAS": "3"}, 3),
+    ({}, 3), ({"checked_items": " data-dir"}, 0), ({"REPLICAS": "3"}, 0),
+])
+def test_the_data_directory_of_an_image_without_a_shell(variables, code):
+    done = subprocess.run(["bash", "-c", DATA_SCRIPT], cwd=ROOT, env={"PATH": "/usr/bin:/bin", "REPLICAS": "1", **variables},
+                          capture_output=True, text=True, timeout=30)
+    assert (done.returncode, done.stderr) == (code, ""), done.stdout

@@ -20,7 +20,7 @@ DNS names, and uses nothing that `inject` adds. */}}
       "name" .name "namespace" .document.namespace "container" .etcd.name "hasReplicas" (not (kindIs "invalid" $statefulSet.replicas))
       "replicas" (int $statefulSet.replicas) "start" (int ($statefulSet.ordinals).start)
       "member" .agent.name "peerUrl" .agent.peerUrl "clientUrl" .ownClientUrl "etcdFlags" (join " " $flags)
-      "typedDataDir" (and .run.options.command .agent.dataDir)
+      "dataDir" .agent.dataDir
       "claims" (join " " $claims) "location" (get .agentEnv "USHER_SNAPSHOT_TO")
       "hasOnlyCertificate" (and (hasKey .agentEnv "USHER_CERT") (not .agentEnv.USHER_USER))
       "warnings" (.warnings | default list) "losesData" (.losesData | default false)
