@@ -90,7 +90,6 @@ call_for_output() { if [ "$output" = json ]; then call_agent "$@"; else call_for
 # These two indent the agent's text below the step of a migration that it belongs to.
 call_indented() { make_scratch; call_agent "$@" 2>&1 </dev/null | sed 's/^/    /'; }
 usher_indented() { usher "$@" 2>&1 | plain | without_retire_advice | sed 's/^/    /'; }
-confirmed() { call_indented "${@:2}"; } # PHRASE COMMAND [FLAGS...]
 
 # Prints a field of `answer` that is a name, an ID or a number. Fails if it is missing, empty or anything else.
 answer_word() { json_field "$answer" "$1" | LC_ALL=C grep -xE '[A-Za-z0-9._-]+'; } # PATH

@@ -28,7 +28,6 @@ grow_command() {
     local size=${1:-} position template_size claims
     local patch="{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"$size\"}}}}"
     [[ $* =~ ^[0-9]+(\.[0-9]+)?[MGT]i?$ ]] || usage_error "grow takes one size with a unit of Kubernetes, such as 16Gi."
-    state='Nothing was changed.'
     outage_advice='If this command was interrupted, and the StatefulSet is missing, upgrade the release with the new size.'
     find_target
     find_claim_template

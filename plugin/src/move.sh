@@ -28,9 +28,7 @@ kept_pods() { # REPLICAS
 }
 
 of_source_usher() { # FIELD
-    local field="[?(@.name==\"usher\")].$1"
-    statefulset_field source "{.spec.template.spec.initContainers$field}{.spec.template.spec.containers$field}" ||
-        fail "cannot read the StatefulSet $from_set; see kubectl's error above. Nothing was changed."
+    of_usher "$1" source || fail "cannot read the StatefulSet $from_set; see kubectl's error above. Nothing was changed."
 }
 
 # Prints the names of the ConfigMaps and Secrets in the agent's `envFrom` that set recipients, under any prefix.
@@ -92,7 +90,7 @@ prepare() {
     fi
     say "  defragmentation: etcd-usher defrag${keep:+ --keep=$keep}"
     progress "defragmenting one member at a time"
-    [ -n "$dry" ] || confirmed "$released_shrink_result" shrink ${keep:+--keep="$keep"} || fail "the defragmentation failed. $state"
+    [ -n "$dry" ] || call_indented shrink ${keep:+--keep="$keep"} || fail "the defragmentation failed. $state"
 }
 
 ask_for_clients() {
@@ -237,14 +235,14 @@ migrate_command() {
 # shellcheck disable=SC2046 # one word for each pod
 compare_at_source() {
     local to=$from to_set=$from_set to_space=$from_space
-    enter $(ready_pods source | cut -d/ -f1) && confirmed "$released_verify_result" verify
+    enter $(ready_pods source | cut -d/ -f1) && call_indented verify
 }
 
 compare_members() {
     # After a rollback, the target has no member. If it was detached, it also has no address of the cluster.
     [ -z "$back" ] || ! (compare_at_source) || return 0
     # At the end of a rollback, the pod that was queried so far may be the last one to terminate.
-    until confirmed "$released_verify_result" verify; do
+    until call_indented verify; do
         ! enter "$pod" || fail "the migration finished, but the members' data differs or could not be compared. For details, run: $(printed_kubectl target exec "$pod" -c "$container" -- etcd-usher verify)"
         find_pod
     done

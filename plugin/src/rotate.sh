@@ -106,7 +106,6 @@ change_application_password() { # USER
 
 find_secrets_cronjob() {
     local found
-    state='Nothing was changed.'
     find_target
     found=$(kubectl_target get cronjob "$to_set-secrets" --ignore-not-found -o name) || fail "cannot read the CronJob $to_set-secrets. $state"
     [ -n "$found" ] || fail "$to_set has no Secrets that charts/etcd has generated. Follow docs/rotate-manually.md. $state" 3

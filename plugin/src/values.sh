@@ -227,7 +227,6 @@ values_command() {
     for name in "$from" ${to:+"$to"}; do
         kubectl config get-contexts "$name" >/dev/null 2>&1 || fail "kubectl has no context \"$name\" (see \`kubectl config get-contexts\`)" 2
     done
-    state='Nothing was changed.'
     progress "reading the source StatefulSet"
     find_source_set
     read_source_set
