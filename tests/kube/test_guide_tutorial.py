@@ -65,6 +65,7 @@ def load_image_as_kind_does(lab):
 
 def connect_application(reader):
     application = guides.Walk("docs/applications.md", reader.folder, reader.env, {})
+    application.save_values()
     application.run("1. Add the user")
     application.run("2. Require authentication")
     application.run("3. Give the Secret to the application")

@@ -1,6 +1,7 @@
 """The production values with a separate WAL volume for each member."""
 from pathlib import Path
 
+import guides
 import pytest
 from lab.config import STORAGE_CLASS
 from release import call, claims, client, encode, read_keys
@@ -70,8 +71,8 @@ def test_restart_scale_and_grow(cluster):
 
     cluster.refuses("persistence.wal.enabled=false", "Use a separate WAL volume")
     cluster.refuses("persistence.wal.size=16Gi", "Grow the volumes")
-    cluster.save_values(lambda values: values["persistence"]["wal"].update(size="16Gi"))
-    cluster.guide(STORAGE, SIZE="16Gi --volume wal", VALUES="values.yaml").run("Grow the volumes", answer="y")
+    guides.merge_into(cluster.folder / "values.yaml", {"persistence": {"wal": {"size": "16Gi"}}})
+    cluster.type("kubectl usher grow 16Gi --volume wal --yes && helm upgrade etcd charts/etcd -f values.yaml")
     sizes = {name: claim["status"]["capacity"]["storage"] for name, claim in claims(release).items()}
     assert sizes == {f"{volume}-{pod}": size for pod in PODS for volume, size in (("data", "8Gi"), ("wal", "16Gi"))}
 
