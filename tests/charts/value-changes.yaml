@@ -153,4 +153,4 @@ migration:
       user: admin
       passwordSecret: west
       passwordSecretKey: key
-  - {}
+  - checkUpgrade: false   # no pod has joined
