@@ -77,10 +77,22 @@ is_at_least() { # QUANTITY QUANTITY
 
 # Kubernetes cannot change a claim template. --cascade=orphan keeps the pods and their claims.
 recreate_with_size() { # POSITION SIZE
-    local manifest patch="[{\"op\":\"add\",\"path\":\"/spec/volumeClaimTemplates/$1/spec/resources/requests/storage\",\"value\":\"$2\"}]"
+    local manifest owners patch="[{\"op\":\"add\",\"path\":\"/spec/volumeClaimTemplates/$1/spec/resources/requests/storage\",\"value\":\"$2\"}]"
     progress "recreating the StatefulSet $to_set"
     kubectl_target auth can-i create statefulsets --quiet || fail "you may not create StatefulSets, so $to_set keeps its template. $state" 3
     manifest=$(kubectl_target patch statefulset "$to_set" --dry-run=client -o json --type=json -p "$patch") || fail "cannot read the StatefulSet $to_set. $state"
+    owners=$(statefulset_field target '{.metadata.managedFields}') || fail "cannot read the StatefulSet $to_set. $state"
     state="If the StatefulSet is missing, no pod is recreated: upgrade the release with the new size at once. Otherwise run: $(same_command)"
-    kubectl_target replace --force --cascade=orphan -f - <<<"$manifest" >/dev/null || fail "cannot recreate the StatefulSet $to_set. $state"
+    replace_statefulset "$manifest" "$owners" || case $? in
+        1) fail "cannot recreate the StatefulSet $to_set. $state" ;;
+        *) fail "the volumes have grown, but Helm 4 no longer owns the fields of $to_set. See docs/storage.md#conflicts" ;;
+    esac
 }
+
+# The creator of an object owns all its fields, so a server-side apply could neither change nor remove them. Returns 2 if the former
+# owners could not be put back. A repeated command would not know them, so Ctrl-C does not end this step.
+replace_statefulset() ( # MANIFEST MANAGED-FIELDS
+    trap '' INT TERM HUP
+    kubectl_target replace --force --cascade=orphan --timeout=2m -f - <<<"$1" >/dev/null || return 1
+    kubectl_target patch statefulset "$to_set" --type=merge -p "{\"metadata\":{\"managedFields\":${2:-[]}}}" >/dev/null || return 2
+)

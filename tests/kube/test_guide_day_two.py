@@ -11,6 +11,7 @@ from bed.releases import programs_of
 from counting_writer import CountingWriter
 from lab.config import STORAGE_CLASS
 from lab.image import usher_image
+from lab.lab import tool
 from release import ROOT, Release, assert_no_outage, call, claims, client
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
@@ -169,6 +170,18 @@ def test_volumes_grow_and_members_are_replaced(cluster):
         walk.run("Change the storage class", answer="y")
     volumes = [(claim["spec"]["storageClassName"], claim["status"]["capacity"]["storage"]) for claim in claims(release).values()]
     assert volumes == [("faster", "16Gi")] * 3
+
+
+def test_helm_4_still_owns_the_statefulset_after_it_has_grown(cluster):
+    cluster.env["PATH"] = f"{tool('build-helm', '4').parent}:{cluster.env['PATH']}"
+    release = cluster.release
+    (cluster.folder / "values.yaml").write_text("replicaCount: 1\npodLabels: {removed: later}\n")
+    cluster.type("helm install etcd charts/etcd -f values.yaml")
+    pods = release.wait_ready(1).uids()
+    cluster.guide(STORAGE, SIZE="16Gi").run("Grow the volumes", answer="y")
+    assert release.wait_rolled().uids() == pods
+    cluster.type("helm upgrade etcd charts/etcd --set replicaCount=1,persistence.size=16Gi")
+    assert "removed" not in release.kubectl("get", "statefulset", "etcd", "-o", "jsonpath={.spec.template.metadata.labels}")
 
 
 def agent_images(release):
