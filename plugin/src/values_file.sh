@@ -4,7 +4,7 @@ values_files=()
 add_values_files() { # FILE,...
     local files file
     IFS=, read -ra files <<<"$1"
-    for file in "${files[@]}"; do
+    for file in ${files[@]+"${files[@]}"}; do
         [[ -f $file && -r $file && -s $file ]] || usage_error "the values file $file is missing, unreadable or empty. Do not redirect the output into it."
         values_files+=("--values=$file")
     done
@@ -47,7 +47,7 @@ merge_values_files() {
     make_scratch
     write_migrate_chart "$scratch/chart" || fail "cannot write to $scratch."
     migration_facts >"$scratch/facts"
-    HELM_DEBUG=false KUBECONFIG=none helm template "$scratch/chart" "${values_files[@]}" --values=- <"$scratch/facts" >"$scratch/result" 2>"$scratch/helm" ||
+    HELM_DEBUG=false KUBECONFIG=none helm template "$scratch/chart" ${values_files[@]+"${values_files[@]}"} --values=- <"$scratch/facts" >"$scratch/result" 2>"$scratch/helm" ||
         fail "cannot read the values. Helm says: $(grep -v '^$' "$scratch/helm" | tail -n 3 | cut -c-600 | plain)"
 }
 
