@@ -4,7 +4,7 @@ partial_file=''
 remove_partial_file() { rm -f -- "$partial_file"; }
 
 check_snapshot_file() { # FILE that is to be written, or nothing for one in the current directory
-    case $1 in *://*) usage_error "$1 is not a file on this machine." ;; esac
+    case $1 in *://* | */) usage_error "$1 is not a file on this machine." ;; esac
     [ ! -e "$1" ] || [ -f "$1" ] || usage_error "$1 is not a regular file."
     [ -w "$(dirname -- "${1:-.}")" ] || usage_error "cannot write to the directory $(dirname -- "${1:-.}")."
 }
