@@ -49,8 +49,14 @@ check_set() {
     check_settings
     check_location "$(set_field start)"
     check_members "$(set_field start)" "$replicas"
-    [ -z "$snapshot_file" ] || [ "$check_status" -ne 0 ] || download_snapshot "$snapshot_file"
+    [ -z "$snapshot_file" ] || [ "$check_status" -ne 0 ] || save_checked_snapshot
     delete_helper_pod
+}
+
+save_checked_snapshot() {
+    progress "downloading a snapshot from $pod"
+    take_snapshot "$snapshot_file" || fail "no snapshot was saved. $state" $?
+    say "Saved $snapshot_file. Its checksum is correct."
 }
 
 report_manifest_warnings() {
