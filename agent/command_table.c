@@ -380,7 +380,7 @@ const struct command command_table[] = {
      .examples = "# Print all remaining steps\n"
                  "etcd-usher migrate --dry-run source=3:3:plain target=0:3:agent",
      .settings = SETTINGS_FOR_MIGRATE,
-     .flags = "dry-run output"},
+     .flags = "source-cluster dry-run output"},
     {.name = "replace",
      .run = command_admin,
      .admin = &admin_replace_ops,

@@ -184,6 +184,7 @@ static enum usher_exit print_next(struct admin_command *admin, struct usher_erro
 {
     struct migrate_facts facts = {.observed = &admin->facts,
                                   .record = &admin->usher.record,
+                                  .expected_cluster = admin->settings->source_cluster,
                                   .we_only_join = admin->settings->join.bootstrap == BOOTSTRAP_NEVER};
     struct migrate_decision decision;
     enum reason previous = REASON_UNKNOWN;
@@ -283,7 +284,7 @@ static bool assume_healthy_cluster(struct admin_command *admin, struct migrate_f
 
     view->live = LIVE_REACHABLE;
     view->access = REASON_UNKNOWN;
-    view->cluster = admin->facts.cluster = (struct cluster_id){NEW_IDS};
+    view->cluster = admin->facts.cluster = facts->expected_cluster = (struct cluster_id){NEW_IDS};
     view->list.count = view->endpoint_count = admin->usher.record.slot_count = facts->dead_count = 0;
     admin->usher.record.state = RECORD_CLUSTER;
     admin->facts.leader.value =

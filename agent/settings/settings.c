@@ -54,9 +54,10 @@ bool setting_is_for(enum settings_command command, const struct setting *setting
 /* These are meant for one run. As variables of a pod they would change every later run. */
 bool setting_has_variable(const struct setting *setting)
 {
-    static const char *const flags_only[] = {"to-revision",  "to-time",     "from-revision",  "from-time", "from",
-                                             "from-cluster", "deletes",     "write",          "overwrite", "keys",
-                                             "rotate",       "rotate-user", "check-settings", "for-plugin"};
+    static const char *const flags_only[] = {"to-revision",    "to-time",      "from-revision", "from-time",
+                                             "from",           "from-cluster", "deletes",       "write",
+                                             "overwrite",      "keys",         "rotate",        "rotate-user",
+                                             "check-settings", "for-plugin",   "source-cluster"};
 
     for (size_t i = 0; i < sizeof flags_only / sizeof flags_only[0]; i++)
         if (strcmp(setting->flag, flags_only[i]) == 0)

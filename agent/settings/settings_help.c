@@ -64,6 +64,7 @@ static const struct flag_help {
     {"watch", "print the status again whenever it changes, until interrupted"},
     {"dry-run", "show the steps without changing anything"},
     {"output", "table | json: output format (default: table; json for `status` without a terminal)"},
+    {"source-cluster", "the cluster ID of the source's pods; a migration of any other cluster is refused"},
     {"for-plugin", "for `kubectl usher`: end the text with a line of JSON, which proves that it is complete"},
 
     {NULL, "member flags"},

@@ -107,7 +107,7 @@ struct setting {
     int commands;
 };
 
-enum { SETTING_COUNT = 128 };
+enum { SETTING_COUNT = 129 };
 extern const struct setting settings_table[SETTING_COUNT];
 /* False if only its flag sets it. */
 bool setting_has_variable(const struct setting *setting);

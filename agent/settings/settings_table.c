@@ -60,6 +60,11 @@ static bool set_bootstrap(struct settings *settings, const char *text, struct us
     return true;
 }
 
+static bool set_source_cluster(struct settings *settings, const char *text, struct usher_error *err)
+{
+    return id_from_hex(text, &settings->source_cluster.value) || usher_error_set(err, "a cluster ID in hex");
+}
+
 static bool set_expected_cluster(struct settings *settings, const char *text, struct usher_error *err)
 {
     return id_from_hex(text, &settings->join.expected_cluster.value) ||
@@ -428,6 +433,7 @@ const struct setting settings_table[] = {
     {"log-format", {NULL}, ENUM(log_format, log_formats), NULL, "FORMAT", FOR_ALL},
     {"log-level", {NULL}, ENUM(log_level, log_levels), "info", "LEVEL", FOR_ALL},
     {"output", {NULL}, ENUM(output, output_formats), NULL, "FORMAT", FOR_REPORT},
+    {"source-cluster", {NULL}, CUSTOM(set_source_cluster), NULL, "HEX", FOR_MIGRATE},
     {"for-plugin",
      {NULL},
      SWITCH(is_for_plugin),

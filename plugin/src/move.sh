@@ -218,6 +218,7 @@ migrate_command() {
     check_move_flags
     [ -z "$back" ] || { prepared=prepared losing=target gaining=source; }
     [ -z "$dry" ] || say "Migration plan (dry run; nothing is changed):"
+    [ -n "$back" ] || read_source_cluster
     keep_names
     while :; do
         words=$(next) || exit

@@ -30,7 +30,8 @@ with_role_names() { sed 's/old side/source/g; s/new side/target/g'; }
 ask_pod() { # WORD...
     local output
     make_scratch
-    output=$(within_seconds 30 usher move "$@" --output=json 2>"$scratch/stderr")
+    choose_source_flag || return
+    output=$(within_seconds 30 usher move "$@" ${source_flag:+"$source_flag"} --output=json 2>"$scratch/stderr")
     case $? in
         0) answer=$(steps_from_json <<<"$output") ;;
         2) answer=$(steps_from_released_pod "$@") ;;

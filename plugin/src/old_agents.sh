@@ -6,7 +6,7 @@
 old_agent_has() { # NAME
     local name=$1 text
     case $name in
-        --for-plugin) return 1 ;;
+        --for-plugin | --source-cluster) return 1 ;;
         --list | --from-cluster) name=restore ;; # a later agent without the flag rejects it by name
         --decryption-key | --new-volume | --reset-root-password | --to-revision | --to-time) name=undelete ;;
     esac

@@ -69,6 +69,18 @@ def test_with_a_password(town, walk):
     assert said.strip() == "value" and len(new.ready()) == 3 and old.ends()
 
 
+@pytest.mark.slow
+@pytest.mark.extended
+def test_a_source_that_the_target_does_not_join_is_refused(town, walk):
+    old = old_set(town, walk)
+    other = Release(town, old.namespace, "other-etcd", plain=True).install(1)
+    for target, joined, named in (("a-etcd", old, other), ("b-etcd", other, old)):
+        Release(town, old.namespace, target, plain=True).helm("install", 1, "--set", f"join.waitForMigration=true,join.endpoints={{{joined.name}:2379}}")
+        done = walk.shell(f"kubectl usher migrate -n {old.namespace} --from-set {named.name} --to-set {target} --clients=moved")
+        assert done.returncode == 3 and "the right source" in done.stdout, done
+    assert (len(old.members()), len(old.ready()), len(other.members()), len(other.ready())) == (3, 3, 1, 1)
+
+
 def addresses(release):
     """Whom the Service of that name leads to."""
     slices = release.lab.get("endpointslices", "-n", release.namespace, "-l", f"kubernetes.io/service-name={release.name}")["items"]

@@ -217,6 +217,8 @@ static struct migrate_decision objection(const struct migrate_facts *facts)
     if (facts->source.replicas < 0 || facts->target.replicas < 0 || facts->source.full_size <= 0 ||
         facts->target.full_size <= 0)
         return decided(MIGRATE_REFUSE, REASON_MOVE_NO_NUMBER);
+    if (cluster_id_differs(facts->observed->view->cluster, facts->expected_cluster))
+        return decided(MIGRATE_REFUSE, REASON_MOVE_SEPARATE);
     if (common.reason == REASON_ORDER_NO_QUORUM && facts->source.replicas < facts->source.full_size)
         return scale(MIGRATE_WAIT, REASON_MOVE_SOURCE_AWAY, facts->source.full_size);
     /* Logins also fail while members restart. Before the first step, preflight reports the failure. */

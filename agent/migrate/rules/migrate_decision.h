@@ -19,6 +19,7 @@ struct migrate_facts {
     const struct set_record *record;      /* of the set in which this command runs; identifies its members */
     bool we_are_source;                   /* that set is the source, as in a rollback */
     bool we_only_join;                    /* that set may not bootstrap a cluster */
+    struct cluster_id expected_cluster;   /* that of the source's pods; 0 = unknown */
     struct migrate_site source, target;
     /* The source's pods that are ready, or that its StatefulSet wants and will recreate, as "NAME/ADDRESS,..."; NULL =
      * unknown. The member of such a pod is never removed as dead. */

@@ -37,5 +37,5 @@
       "scale the old side back up to its number of members; the migration then continues")                             \
     X(1700, MOVE_SEPARATE, "move-separate", "Move",                                                                    \
       "the source's pods have no member in the target's cluster, so they may run a separate one",                      \
-      "keep the source's volumes. If `etcdctl endpoint status -w fields` shows two cluster IDs, install a new target " \
-      "with `join`. Only if you have removed the source's members, scale it to 0 yourself")
+      "keep the source's volumes, and check that you have named the right source. A target that has its own cluster "  \
+      "must be installed anew, with `join`. Only if you have removed the source's members, scale it to 0 yourself")

@@ -140,8 +140,9 @@ struct settings {
     enum log_format log_format;
     enum log_level log_level;
     enum status_output output;
-    bool is_for_plugin; /* the text is followed by the JSON result */
-    bool watches;       /* status --watch */
+    struct cluster_id source_cluster; /* migrate; 0 = unknown */
+    bool is_for_plugin;               /* the text is followed by the JSON result */
+    bool watches;                     /* status --watch */
     bool is_dry_run;
     bool other_side;    /* remove-member --other-side */
     bool drops_history; /* defrag --keep: compact all but the last `keep_revisions` revisions */

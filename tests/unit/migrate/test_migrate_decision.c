@@ -492,6 +492,10 @@ static void a_source_that_may_be_another_cluster_is_not_stopped(void **state)
     facts.we_only_join = false;
     check(MIGRATE_REFUSE, REASON_MOVE_SEPARATE, 0, 0);
 
+    begin(3, 3, 0);
+    facts.expected_cluster.value = command->usher.view.cluster.value + 1;
+    check(MIGRATE_REFUSE, REASON_MOVE_SEPARATE, 0, 0);
+
     begin(0, 1, 0);
     facts.source = (struct migrate_site){1, 1, false};
     facts.target = (struct migrate_site){1, 1, true};
