@@ -59,7 +59,7 @@ def test_tls_takes_two_complete_rollouts(running, which):
 def test_a_release_keeps_the_name_of_its_statefulset(running):
     running.install("fullnameOverride=etcd", replicas=1)
     for settings in ("fullnameOverride=etcd-b", "fullnameOverride=,nameOverride=store"):
-        assert "fullnameOverride: etcd." in running.upgrade(settings)
+        assert "delete the StatefulSet etcd," in running.upgrade(settings)
     assert not running.upgrade("fullnameOverride=etcd-b,checkUpgrade=false")
 
 

@@ -21,7 +21,7 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- $isOfRelease := and (hasKey $annotations "etcd-usher.io/replica-count") (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) }}
 {{- $hasOurLabel := eq (dig "spec" "selector" "matchLabels" "app.kubernetes.io/name" "" .) (include "etcd.name" $) }}
 {{- if and $isOfRelease (or $hasOurLabel (not (contains "/charts/" $.Template.BasePath))) }}
-{{- fail (printf "\n\nThis upgrade would delete the StatefulSet %s, and start another cluster named %s. Nothing was changed.\nCompare your values file with `helm get values %s`: after a migration, it needs fullnameOverride: %[1]s. A migration's target needs a release name of its own.\nTo discard the running cluster, set checkUpgrade=false.\n" .metadata.name (include "etcd.fullname" $) $.Release.Name) }}
+{{- fail (printf "\n\nThis upgrade would delete the StatefulSet %s, and start another cluster named %s. Nothing was changed.\nThis may be the values file of a migration's other site: compare it with `helm get values %s`. A migration's target needs a release name of its own.\nTo discard the running cluster, set checkUpgrade=false.\n" .metadata.name (include "etcd.fullname" $) $.Release.Name) }}
 {{- end }}
 {{- end }}
 {{- end }}
