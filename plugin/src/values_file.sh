@@ -56,7 +56,7 @@ own_secrets() {
     local name
     {
         value_part secrets
-        kubectl_source get cronjob "${set:0:39}-restore-test" --ignore-not-found -o 'jsonpath={..secretName}'
+        kubectl_source get cronjob "${set:0:39}-restore-test" --ignore-not-found -o 'jsonpath={.spec.jobTemplate.spec.template.spec.volumes[*].secret.secretName}'
     } | tr -s ' ' '\n' | sort -u | while read -r name; do
         case $name in '' | "$(secret_of "$(setting cert-file)")" | "$(secret_of "$(setting peer-cert-file)")") continue ;; esac
         ! grep -qE "[:-] \"?$name\"?\$" <<<"$(result_field values)" || say "$name"
