@@ -5,6 +5,7 @@ import re
 import time
 
 import guides
+from clients import FAILURES
 from release import OUTAGE_S, ROOT, Release, client
 from restores import cluster_id
 from scenario.backups import Backups
@@ -34,6 +35,13 @@ class OrdinaryWalk(guides.Walk):
 class Application(Ledger):
     """Logs in as shop. Like etcd's Go client, it ignores its credentials while authentication is disabled."""
     timeout_s = 7.0  # etcd's own; a login costs it a bcrypt hash
+
+    def post(self, path, body):
+        try:
+            return super().post(path, body)
+        except FAILURES as error:
+            print(f"{time.strftime('%T')} the application's {path} at {self.connection.host}: {error!r}")
+            raise
 
     def log_in(self):
         self.headers = {}

@@ -39,7 +39,7 @@ def write_production_values(user):
     walk.run("Write the values")
     walk.run("Write the values / Add your own values", PUBLIC_KEY=main_key, TEST_KEY=test_key)
     user.edit({**PLACEMENT, "auth": {"users": [{"name": "shop", "readWrite": ["key-"]}]}})
-    user.edit({"separateNodes": "preferred", "resources": {"requests": {"cpu": "10m"}}})  # the lab has one small node
+    user.edit({"separateNodes": "preferred"})  # the lab has one node
 
 
 def go_to_production(user):
