@@ -68,3 +68,20 @@ def test_the_agent_is_removed_while_it_fails_in_every_pod(town, namespace, tmp_p
     assert_no_outage(writer)
     assert release.ids() == member_ids and len(release.ready()) == 3
     assert not set(writer.acknowledged) - read_keys(release.address("etcd-0"))
+
+
+def test_a_source_is_deleted_only_after_it_has_stopped(town, namespace, tmp_path):
+    def objects():
+        return release.kubectl("get", "statefulsets,pvc,secrets,configmaps,roles,serviceaccounts", "-o", "name").split()
+    walk = guides.Walk("docs/migrate-manually.md", tmp_path, guides.kubeconfig(tmp_path / "kubeconfig", namespace, west=town), {"SOURCE": "db-etcd"})
+    walk.bash = ("bash",)
+    release = Release(town, namespace, "db-etcd", plain=True).install(1, tls__generate="true", tls__peer__enabled="true")
+    before, steps = objects(), ("A release of charts/etcd", "Clean up", "Delete the generated Secrets")
+    for step in ("Your own StatefulSet", *steps):
+        with pytest.raises(AssertionError, match="exit status 1"):
+            walk.run(f"7. Delete the source / {step}")
+    assert objects() == before
+    release.scale(0)
+    for step in steps:
+        walk.run(f"7. Delete the source / {step}")
+    assert objects() == ["configmap/kube-root-ca.crt", "serviceaccount/default"]

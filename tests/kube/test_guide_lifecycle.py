@@ -149,7 +149,7 @@ def migrate(user):
 
 
 def delete_source(user, source):
-    walk = user.read("docs/migrate-manually.md")
+    walk = user.read("docs/migrate-manually.md", SOURCE="etcd")
     walk.run("7. Delete the source / A release of charts/etcd")
     walk.run("7. Delete the source / Clean up")
     walk.run("7. Delete the source / Delete the generated Secrets")

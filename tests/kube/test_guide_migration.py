@@ -111,7 +111,7 @@ def grow_back(walk, west, east):
 def stand_alone(walk, west, east, link, writer):
     before = east.ids()
     walk.run("7. Delete the source / Detach the target")
-    walk.run("7. Delete the source / Clean up")
+    walk.run("7. Delete the source / Clean up", SOURCE="etcd")
     west.lab.power_off(1)
     link.cut()
     east.check(3, writer)
@@ -157,7 +157,7 @@ def test_from_a_set_of_ones_own(sides, tmp_path):
     stretch(walk, west, east)
     shrink_to_one(walk, west, east)
     shrink_to_none(walk, west, east)
-    walk.run("7. Delete the source / Your own StatefulSet")
+    walk.run("7. Delete the source / Your own StatefulSet", SOURCE="etcd")
     others.remove(west)
     stand_alone(walk, west, east, link, writer)
 
@@ -183,6 +183,6 @@ def test_from_a_release(sides, tmp_path):
     walk.run("5. Move the clients")
     shrink_to_one(walk, west, east)
     shrink_to_none(walk, west, east)
-    walk.run("7. Delete the source / A release of charts/etcd")
+    walk.run("7. Delete the source / A release of charts/etcd", SOURCE="etcd")
     others.remove(west)
     stand_alone(walk, west, east, link, writer)
