@@ -402,9 +402,10 @@ bench: ## compare speed and memory with alternative tools
 	@$(MAKE) all
 	@$(PYTHON) tests/bench/run.py $(BENCH)
 
-RACE = $(PYTHON) -B tests/race/race.py --etcd-io=$(call quoted,$(ETCD_IO)) --cozystack=$(call quoted,$(COZYSTACK)) --rounds=$(call quoted,$(ROUNDS)) \
+RACE = $(PYTHON) -B tests/race/race.py --etcd-io=$(call quoted,$(ETCD_IO)) --etcd-io-program=$(call quoted,$(ETCD_IO_PROGRAM)) \
+	--cozystack=$(call quoted,$(COZYSTACK)) --cozystack-program=$(call quoted,$(COZYSTACK_PROGRAM)) --rounds=$(call quoted,$(ROUNDS)) \
 	--repeat=$(call quoted,$(REPEAT)) --rows=$(call quoted,$(ROWS)) --values=$(call quoted,$(VALUES)) --results=$(call quoted,$(RESULTS))
-race: ## time the chart on pods, beside the operators in ETCD_IO=DIR and COZYSTACK=DIR (tests/race/README.md)
+race: ## time the chart on pods, beside the operators whose programs you supply (tests/race/README.md)
 	@$(RACE) --check
 	@tests/tools/deps build test kube
 	@tests/kube/can-run

@@ -9,7 +9,9 @@ from bed.bed import ROOT
 
 sys.path.append(str(ROOT / "tests/race"))
 import breakdown  # noqa: E402
+import options  # noqa: E402
 import results  # noqa: E402
+from contenders import Cozystack  # noqa: E402
 from report import report  # noqa: E402
 from rows import OURS, ROWS, schedule  # noqa: E402
 from timeline import Note  # noqa: E402
@@ -84,7 +86,8 @@ def test_the_report_explains_a_gap_and_fails_on_a_loss(tmp_path, more, status):
 
 @pytest.mark.parametrize("variable, cause", [
     ("ETCD_IO=absent", "not a directory"), ("ETCD_IO=tests", "no go.mod"), ("ETCD_IO=it's other", "github.com/cozystack/etcd-operator"),
-    ("COZYSTACK=it's other", "no main.go"), ("ROWS=roll,jump", "jump"), ("ROUNDS=0", "at least 1"), ("VALUES=hook", "key=value"),
+    ("COZYSTACK=it's other", "no charts/etcd-operator/Chart.yaml"), ("ETCD_IO_PROGRAM=manager", "needs ETCD_IO=DIR"),
+    ("COZYSTACK_PROGRAM=manager", "needs COZYSTACK=DIR"), ("ROWS=roll,jump", "jump"), ("ROUNDS=0", "at least 1"), ("VALUES=hook", "key=value"),
     ("RESULTS=tests", "not an empty directory"),
 ])
 def test_make_refuses_a_wrong_input_before_it_builds(tmp_path, variable, cause):
@@ -95,3 +98,40 @@ def test_make_refuses_a_wrong_input_before_it_builds(tmp_path, variable, cause):
     done = subprocess.run(["make", "race", variable], cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, text=True, timeout=60)
     assert done.returncode != 0 and f"race: {variable.split('=')[0]}" in done.stderr and cause in done.stderr
     assert not (tmp_path / "build").exists()
+
+
+@pytest.fixture(scope="module")
+def checkout(tmp_path_factory):
+    """A module of empty programs, under an operator's name."""
+    folder = tmp_path_factory.mktemp("operator")
+    empty = "package main\nfunc main() {}\n"
+    files = {"go.mod": f"module {Cozystack.module}\n", Cozystack.manifest: "", "tool/main.go": empty, "api/api.go": "package api\n",
+             "main.go": f'package main\nimport _ "{Cozystack.module}/api"\nfunc main() {{}}\n'}
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    script = """. "$0"
+        PATH=$PATH:/usr/local/go/bin
+        go_as_released build -o manager .
+        go_as_released build -o from-file main.go
+        go_as_released build -o other ./tool
+        CGO_ENABLED=1 go_as_released build -o with-cgo ."""
+    subprocess.run(["bash", "-ec", script, ROOT / "tests/tools/go-settings"], cwd=folder, check=True, timeout=300)
+    return folder
+
+
+@pytest.mark.parametrize("program", ["manager", "from-file"])
+def test_a_finished_program_is_accepted(checkout, program):
+    parsed = options.parse([f"--cozystack={checkout}", f"--cozystack-program={checkout / program}"])
+    assert parsed.operators == {Cozystack: (checkout, checkout / program, "an unknown revision")}
+
+
+@pytest.mark.parametrize("program, cause", [
+    ("", "needs COZYSTACK_PROGRAM=FILE"), ("absent", "not a file"), ("tool", "not a file"), ("main.go", "not executable"),
+    ("/bin/sh", "not a Go program"), ("other", "etcd-operator/tool, not"), ("with-cgo", "it has CGO_ENABLED=1"),
+])
+def test_a_wrong_program_is_refused(checkout, monkeypatch, capsys, program, cause):
+    monkeypatch.chdir(checkout)
+    with pytest.raises(SystemExit, match="2"):
+        options.parse(["--cozystack=.", f"--cozystack-program={program}"])
+    assert cause in capsys.readouterr().err

@@ -108,7 +108,7 @@ class Usher(Cluster):
 class EtcdIo(Cluster):
     name, kind = "etcd-io", "etcdclusters.operator.etcd.io"
     variable, project, module = "ETCD_IO", "etcd-io/etcd-operator", "go.etcd.io/etcd-operator"
-    package, needs = "./cmd", ("cmd/main.go", "config/default/kustomization.yaml")
+    package, manifest = f"{module}/cmd", "config/default/kustomization.yaml"
 
     @staticmethod
     def install(lab, source, image):
@@ -132,7 +132,7 @@ class EtcdIo(Cluster):
 class Cozystack(Cluster):
     name, kind = "cozystack", "etcdclusters.etcd-operator.cozystack.io"
     variable, project, module = "COZYSTACK", "cozystack/etcd-operator", "github.com/cozystack/etcd-operator"
-    package, needs = ".", ("main.go", "charts/etcd-operator/Chart.yaml")
+    package, manifest = module, "charts/etcd-operator/Chart.yaml"
 
     @staticmethod
     def install(lab, source, image):
@@ -159,15 +159,3 @@ class Cozystack(Cluster):
 
 
 OPERATORS = (EtcdIo, Cozystack)
-
-
-def source_problem(operator, source):
-    """Returns why `source` is not that operator's source directory, or None."""
-    if not source.is_dir():
-        return "it is not a directory"
-    if not (source / "go.mod").is_file():
-        return "it has no go.mod"
-    module = re.search(r"(?m)^module\s+(\S+)", (source / "go.mod").read_text(errors="replace"))
-    if not module or module[1] != operator.module:
-        return f"its Go module is {module[1] if module else 'unnamed'}, not {operator.module}"
-    return next((f"it has no {path}" for path in operator.needs if not (source / path).is_file()), None)

@@ -4,7 +4,8 @@ import sys
 import time
 from pathlib import Path
 
-from contenders import OPERATORS, source_problem
+from contenders import OPERATORS
+from operator_input import OperatorInput, WrongInput, checked_revision, checkout_problem
 from rows import ROWS
 
 
@@ -19,25 +20,43 @@ def count(variable, text):
     return int(text)
 
 
-def sources_of(arguments):
-    sources = {}
+def input_of(operator, given_checkout, given_program):
+    variable, project = operator.variable, operator.project
+    checkout, program = Path(given_checkout).expanduser().resolve(), Path(given_program).expanduser().resolve()
+    if not given_checkout:
+        refuse(f"{variable}_PROGRAM also needs {variable}=DIR, a checkout of {project} for its manifests")
+    if problem := checkout_problem(operator, checkout):
+        refuse(f"{variable}={given_checkout} is not a checkout of {project}: {problem}")
+    if not given_program:
+        refuse(f"{variable} also needs {variable}_PROGRAM=FILE, the finished program of {project}: the race builds no operator")
+    try:
+        return OperatorInput(checkout, program, checked_revision(operator, program))
+    except WrongInput as cause:
+        refuse(f"{variable}_PROGRAM={given_program} cannot be used for {project}: {cause}")
+
+
+def operators_of(arguments):
+    operators = {}
     for operator in OPERATORS:
-        if given := getattr(arguments, operator.variable.lower()):
-            sources[operator] = Path(given).expanduser().resolve()
-            if problem := source_problem(operator, sources[operator]):
-                refuse(f"{operator.variable}={given} is not a checkout of {operator.project}: {problem}")
-    return sources
+        name = operator.variable.lower()
+        checkout, program = getattr(arguments, name), getattr(arguments, f"{name}_program")
+        if checkout or program:
+            operators[operator] = input_of(operator, checkout, program)
+    return operators
 
 
 def parse(words=None):
     """Exits with status 2 on a wrong input. An empty option means its default, because make passes every variable."""
     parser = argparse.ArgumentParser(description="Run this with `make race`. See tests/race/README.md for the options.")
-    for name in (*(operator.name for operator in OPERATORS), "rounds", "repeat", "rows", "values", "results"):
+    for operator in OPERATORS:
+        parser.add_argument(f"--{operator.name}", default="")
+        parser.add_argument(f"--{operator.name}-program", default="")
+    for name in ("rounds", "repeat", "rows", "values", "results"):
         parser.add_argument(f"--{name}", default="")
     parser.add_argument("--check", action="store_true", help="only check the options")
     options = parser.parse_args(words)
 
-    options.sources = sources_of(options)
+    options.operators = operators_of(options)
     options.rounds, options.repeat = count("ROUNDS", options.rounds or "3"), count("REPEAT", options.repeat or "2")
     options.rows = options.rows.replace(",", " ").split() or list(ROWS)
     for row in options.rows:

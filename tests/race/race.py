@@ -43,8 +43,7 @@ class Race:
     def __init__(self, options):
         """Builds everything first, because a compiler would disturb the measurements."""
         self.options, self.etcd_release = options, script("tests/tools/etcd-release", "3.6")
-        self.managers = {operator: Path(script("tests/race/build", operator.name, source, operator.package)) for operator, source in options.sources.items()}
-        self.writer = Path(script("tests/race/build", "writer"))
+        self.writer = Path(script("tests/race/build-writer"))
         self.image_file = script("tests/kube/prepare")  # empty without a container engine
         # At this verbosity the kubelet logs its relists, and kube-proxy its syncs.
         self.lab, self.watch, self.usher_image = Lab(node_flags=["--v=2"]), None, None
@@ -53,7 +52,8 @@ class Race:
         image = f"the image in {Path(self.image_file).name}" if self.image_file else "**the release programs, not the static image** (no container engine)"
         values = f"the chart values `{self.options.values}`" if self.options.values else "the chart's defaults"
         lines = [f"etcd-usher at {revision_of(ROOT)}, with {values} and {image}",
-                 *(f"{operator.project} at {revision_of(source)}" for operator, source in self.options.sources.items()),
+                 *(f"{operator.project} at {given.program_revision}, with the manifests of {revision_of(given.checkout)}"
+                   for operator, given in self.options.operators.items()),
                  f"etcd {self.etcd_release}, Kubernetes {self.lab.kubernetes}, {NODES} nodes on {len(os.sched_getaffinity(0))} cores"]
         return "".join(f"- {line}\n" for line in lines)
 
@@ -69,10 +69,10 @@ class Race:
 
     def install_operators(self):
         lab = self.lab
-        for operator, manager in self.managers.items():
+        for operator, given in self.options.operators.items():
             image = f"{operator.name}-operator:race"
-            lab.load_image(make_image(image, {**people(), "/manager": manager}, ["/manager"], "65532:65532", into=lab.folder / "images"))
-            operator.install(lab, self.options.sources[operator], image)
+            lab.load_image(make_image(image, {**people(), "/manager": given.program}, ["/manager"], "65532:65532", into=lab.folder / "images"))
+            operator.install(lab, given.checkout, image)
         lab.wait(lambda: all(each["status"].get("availableReplicas") for each in lab.get("deployments", "-A")["items"]), "the operators run", 120, 1)
 
     def save_node_logs(self):
@@ -96,7 +96,7 @@ class Race:
                 self.install_operators()
                 os.sync()  # otherwise the write-back of the images delays the first contender's fsync
                 for number in range(1, options.rounds + 1):
-                    for contender in (Usher, *options.sources):
+                    for contender in (Usher, *options.operators):
                         Turn(self, contender, number).run(schedule(options.rows, options.repeat))
             finally:
                 self.save_node_logs()
