@@ -1,12 +1,10 @@
-"""Extends the simulated StatefulSet and kubectl with what `kubectl usher move` needs: two namespaces, and output that arrives while a command runs."""
+"""Extends the simulated StatefulSet and kubectl with what `kubectl usher move` needs: two namespaces, nodes and pod addresses."""
 import contextlib
-import os
 
 import pytest
 
 from .everyday import DeletableSet, EverydayKubectl
 from .kubectl import TEMPORARY_POD
-from .stateful_set import MOUNT
 
 
 class MigratingSet(DeletableSet):
@@ -43,14 +41,6 @@ class MigrationKubectl(EverydayKubectl):
             return super()._delete(arguments)
         self.temporary_pod = None
         return 0, b"", b""
-
-    def _exec(self, arguments, stdin):
-        """The source has to connect while preflight holds the peer port open."""
-        if "--listen-for=20s" not in arguments:
-            return super()._exec(arguments, stdin)
-        pod = self.temporary_pod if arguments[0] == TEMPORARY_POD else self._pod(arguments[0])
-        command = [*pod.wrap, *MOUNT, pod.folder, pod.usher, *arguments[arguments.index("--") + 2:]]
-        return {"command": list(map(str, command)), "env": {"PATH": os.environ["PATH"], **pod.env_extra}}
 
 
 @pytest.fixture(name="deploy_site")
