@@ -83,7 +83,7 @@ def test_a_running_cluster_is_restored_with_the_current_password(bed, deploy):
         assert plans[0] == plans[1] != refusal["plan"]
         assert b"the password of root will be" in west.exec(pods[0], "restore", snapshot, OPTION, "--dry-run").stdout
     done = west.kubectl.usher("restore", "--from", snapshot, OPTION, "--yes")
-    assert done.outcome == COMPLETE and "estart all clients" in done.output.splitlines()[-1], "simple tokens hang"
+    assert done.outcome == COMPLETE and "estart all clients" in done.output.splitlines()[-2], "simple tokens hang"
     restored = Cluster.of(pods[0])
     for pod in pods:
         assert "kept" in read_keys(pod.client)
