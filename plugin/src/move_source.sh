@@ -1,12 +1,12 @@
 # Reads the cluster ID of the StatefulSet that the user has named as the source. The target knows only the cluster of its join.endpoints.
 source_cluster='' source_flag='' source_flag_pod=''
 
+# A source without a ready pod is checked too: it looks like one whose members have all been removed.
 read_source_cluster() {
     local name
-    name=$(ready_pods source | sed -n '1s|/.*||p') || fail "cannot list the pods of the source; see kubectl's error above. $state"
-    [ -n "$name" ] || return 0
-    source_cluster=$({ cluster_in_record || cluster_by_etcdctl "$name" || cluster_in_log "$name"; } 2>/dev/null </dev/null) ||
-        warn_of_unchecked_source "its cluster ID cannot be read"
+    [ "$(statefulset_field source '{.spec.replicas}' 2>/dev/null)" != 0 ] || return 0
+    name=$({ ready_pods source && pods_of source; } | sed -n '1{s|/.*||;p;}') || fail "cannot list the pods of the source; see kubectl's error above. $state"
+    source_cluster=$({ cluster_in_record || cluster_in_pod "$name"; } 2>/dev/null </dev/null) || warn_of_unchecked_source "its cluster ID cannot be read"
 }
 
 warn_of_unchecked_source() { warn "not checked: whether $from_set runs the cluster in the target's join.endpoints, because $1."; } # CAUSE
@@ -28,6 +28,11 @@ cluster_in_record() {
     local record
     record=$(of_usher 'env[?(@.name=="USHER_SET_RECORD")].value' source) && [[ $record == configmap:* ]] &&
         kubectl_source get configmap "${record#configmap:}" -o 'jsonpath={.data.cluster-id}' | grep -xE '[0-9a-f]+'
+}
+
+cluster_in_pod() { # POD, or nothing
+    [ -n "$1" ] || return 1
+    cluster_by_etcdctl "$1" || cluster_in_log "$1"
 }
 
 cluster_by_etcdctl() { # POD

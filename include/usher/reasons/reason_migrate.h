@@ -38,4 +38,4 @@
     X(1700, MOVE_SEPARATE, "move-separate", "Move",                                                                    \
       "the source's pods have no member in the target's cluster, so they may run a separate one",                      \
       "keep the source's volumes, and check that you have named the right source. A target that has its own cluster "  \
-      "must be installed anew, with `join`. Only if you have removed the source's members, scale it to 0 yourself")
+      "must be reinstalled, with `join`. Only if you have removed the source's members, scale it to 0 yourself")
