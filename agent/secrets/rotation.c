@@ -150,7 +150,9 @@ static bool read_secret(struct rotation *rotation, struct usher_error *err)
 
     if (name[0] == '\0') {
         usher_error_set(err, "this release does not generate its %s", is_password ? "password" : "CA");
-        usher_error_next(err, "if it is the target of a migration, detach it first. Otherwise " MANUAL_STEPS);
+        usher_error_next(
+            err,
+            "if it is the target of a migration, finish the migration and then detach it. Otherwise " MANUAL_STEPS);
         return usher_error_exit(err, USHER_EXIT_REFUSED);
     }
     snprintf(rotation->note_key, sizeof rotation->note_key, "%s" NOTE_SUFFIX, name);

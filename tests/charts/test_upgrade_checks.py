@@ -71,6 +71,15 @@ def test_a_target_is_detached_only_after_it_has_joined(running):
     helm(running.api, *detach)
 
 
+def test_a_target_admits_the_source_until_its_members_are_removed(running):
+    release = ("etcd", charts.CHART, "-n", running.space, "--set", "networkPolicy.enabled=true")
+    helm(running.api, "install", *release, "--set", "join.waitForMigration=true,join.endpoints={http://old:2379},join.peerFrom[0].ipBlock.cidr=10.1.0.0/16")
+    running.kubectl("patch", "configmap", "etcd-usher", "-p", json.dumps({"data": {"cluster-id": "c1", "others": "true"}}))
+    assert "no longer admit them" in charts.helm("upgrade", *release, kubeconfig=str(running.api.kubeconfig)).stderr
+    running.kubectl("patch", "configmap", "etcd-usher", "-p", json.dumps({"data": {"others": "false"}}))
+    helm(running.api, "upgrade", *release)
+
+
 def test_an_upgrade_that_ends_the_backups_says_so(running):
     running.install("snapshots.to=s3://backups/prod,snapshots.s3.secretName=s3", replicas=1)
     for settings, is_ended in (("snapshots.keep=5", False), ("snapshots.keep=null,snapshots.to=,snapshots.s3.secretName=", True)):

@@ -39,6 +39,8 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- if and (contains `"name":"migration-signal"` (toJson (last .).spec.template.spec.volumes)) (not $root.Values.join.endpoints) (not $root.Values.restore.from) }}
 {{- if not (or (include "etcd.recorded" (list $root "cluster-id")) (include "etcd.readyPods" . | fromJson)) }}
 no pod has joined the source yet, so without `join` they would start an empty cluster. Keep `join` until `kubectl usher migrate` is complete
+{{- else if and $root.Values.networkPolicy.enabled (eq (include "etcd.recorded" (list $root "others")) "true") }}
+the cluster still has members on the source, and without `join` the NetworkPolicy would no longer admit them. Keep `join` until `kubectl usher migrate` is complete
 {{- end }}
 {{- end }}
 {{- end }}
