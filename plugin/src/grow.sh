@@ -94,5 +94,5 @@ recreate_with_size() { # POSITION SIZE
 replace_statefulset() ( # MANIFEST MANAGED-FIELDS
     trap '' INT TERM HUP
     kubectl_target replace --force --cascade=orphan --timeout=2m -f - <<<"$1" >/dev/null || return 1
-    kubectl_target patch statefulset "$to_set" --type=merge -p "{\"metadata\":{\"managedFields\":${2:-[]}}}" >/dev/null || return 2
+    kubectl_target patch statefulset "$to_set" --request-timeout=1m --type=merge -p "{\"metadata\":{\"managedFields\":${2:-[]}}}" >/dev/null || return 2
 )
