@@ -40,14 +40,21 @@ static void add_line(struct bounded_text *out, const char *before, const char *t
 /* With --for-plugin, this replaces the summary: the plugin combines the results of several pods. */
 static void add_result(const struct preflight *preflight, bool is_ok, struct bounded_text *out)
 {
-    bool has_ignored = false;
+    json_t *names = json_array(), *result;
+    bool has_ignored = false, is_complete = true;
+    char *text;
 
-    (void)bounded_text_printf(out, "{\"ok\":%s,\"findings\":[", is_ok ? "true" : "false");
     for (size_t i = 0; i < preflight->finding_count; i++) {
-        (void)bounded_text_printf(out, "%s\"%s\"", i > 0 ? "," : "", preflight->findings[i].name);
+        is_complete &= json_array_append_new(names, json_string(preflight->findings[i].name)) == 0;
         has_ignored |= preflight->findings[i].is_ignored;
     }
-    (void)bounded_text_printf(out, "],\"has_ignored\":%s}\n", has_ignored ? "true" : "false");
+    result = json_pack("{s:b, s:o, s:b}", "ok", is_ok, "findings", names, "has_ignored", has_ignored);
+    text = json_dumps(result, JSON_COMPACT);
+    /* Without this line, the plugin reports that the checks could not run. */
+    if (is_complete && text != NULL)
+        (void)bounded_text_printf(out, "%s\n", text);
+    free(text);
+    json_decref(result);
 }
 
 void preflight_report(const struct preflight *preflight, struct bounded_text *out)
