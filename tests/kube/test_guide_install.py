@@ -81,7 +81,15 @@ def test_a_source_is_deleted_only_after_it_has_stopped(town, namespace, tmp_path
         with pytest.raises(AssertionError, match="exit status 1"):
             walk.run(f"7. Delete the source / {step}")
     assert objects() == before
+    manifest = release.kubectl("get", "statefulset", "db-etcd", "-o", "json")
+    release.kubectl("delete", "statefulset", "db-etcd", "--cascade=orphan")
+    for step in steps[1:]:
+        with pytest.raises(AssertionError, match="pod/db-etcd-0 still exists"):
+            walk.run(f"7. Delete the source / {step}")
+    (tmp_path / "statefulset.json").write_text(manifest)
+    release.kubectl("create", "-f", str(tmp_path / "statefulset.json"))
     release.scale(0)
+    town.wait(lambda: not release.pods(), "the source's pod has terminated", 120)
     for step in steps:
         walk.run(f"7. Delete the source / {step}")
     assert objects() == ["configmap/kube-root-ca.crt", "serviceaccount/default"]
