@@ -10,9 +10,9 @@ add_values_files() { # FILE,...
     done
 }
 
-# Prints nothing if Helm has no such release, as under Argo CD. kubectl's flags could select another cluster than Helm does.
+# Fails if Helm has no such release, as under Argo CD. kubectl's flags could select another cluster than Helm does.
 installed_values() {
-    [[ -n $(value_part release) && ${#kubectl_flags[@]} -eq 0 ]] || return 0
+    [[ -n $(value_part release) && ${#kubectl_flags[@]} -eq 0 ]] || return 1
     within_seconds 30 helm --kube-context "$from" -n "$space" get values "$(value_part release)" -o yaml 2>/dev/null
 }
 
@@ -37,7 +37,8 @@ migration_facts() {
     say "  running:"
     running_values | sed 's/^/    /'
     say "  installed: |"
-    installed_values | sed 's/^/    /'
+    installed_values | sed 's/^/    /' ||
+        warn "not checked: whether $set runs with these values, because its Helm release cannot be read."
 }
 
 # `result_field` then reads the result.

@@ -76,6 +76,15 @@ def test_without_the_file_the_secrets_stay_generated(source):
     assert {"password-secret", "jwt-secret"} <= job_settings(west.target("--set-json=join.endpoints=[]")).keys()
 
 
+def test_values_that_cannot_be_compared_with_the_release_get_a_warning(source):
+    west = source({"replicaCount": 3})
+    west.values("--to=east", *west.flags)
+    assert "not checked" not in west.warnings
+    west.api.kubectl("delete", "secrets", "-n", west.namespace, "-l", "owner=helm")
+    west.values("--to=east", *west.flags)
+    assert "Helm release cannot be read" in west.warnings
+
+
 def test_an_unusable_file_gives_no_values(source):
     west = source({"replicaCount": 3})
     for content, code in (("", 2), ("tls: [", 1)):
