@@ -108,15 +108,22 @@ def with_kube_apiserver(table, figure, quick):
                 lambda release: servers.update({release: api_client.ApiServer(release)}))
 
 
-def first_log_time(release, pod):
-    return datetime.fromisoformat(release.kubectl("logs", pod, "-c", "etcd", "--timestamps").split(" ", 1)[0]).timestamp()
+def etcd_log_times(release, pod):
+    """When the pod's etcd container first logged, when etcd last started, and when it then served."""
+    log = release.kubectl("logs", pod, "-c", "etcd", "--timestamps").splitlines()
+    starts, serves = ([line for line in log if text in line][-1] for text in ("starting an etcd server", "ready to serve client requests"))
+    return [datetime.fromisoformat(line.split(" ", 1)[0]).timestamp() for line in (log[0], starts, serves)]
 
 
 def scale_up_once(release):
-    """Returns the seconds until five pods are ready, and the floor: the start of the new pods' containers plus etcd's 5 s between two adds."""
+    """Returns the seconds until five pods are ready, and the floor: the start of the first new container, and then of each etcd in turn.
+
+    etcd admits one learner at a time. Its wait of 5 s does not apply, because the three old voters are a quorum of five."""
     began = time.time()
     release.scale(5)
-    return time.time() - began, min(first_log_time(release, pod) for pod in SURPLUS) - began + 5
+    took = time.time() - began
+    times = [etcd_log_times(release, pod) for pod in SURPLUS]
+    return took, min(container for container, _, _ in times) - began + sum(serves - starts for _, starts, serves in times)
 
 
 def scale_up(table, figure, quick):
