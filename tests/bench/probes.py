@@ -38,7 +38,7 @@ def cpu_percent(pids, seconds):
 
 @contextlib.contextmanager
 def bare_polling(bare, pod):
-    """Yields the PID of the bare program, which sends the pod's etcd as many requests as an idle sidecar."""
+    """Yields the PID of the bare program, which sends the pod's etcd the requests of an idle sidecar, except its linearizable read."""
     with subprocess.Popen([bare, "poll", *(f"http://{pod.client}/v3/{path}" for path in ("maintenance/status", "cluster/member/list"))]) as process:
         try:
             time.sleep(SETTLE_S)
