@@ -15,6 +15,7 @@ ROOT = Path(__file__).resolve().parents[2]
 HOME, INDEX = "README.md", "docs/README.md"
 UNLISTED = {
     "docs/operations.md",  # only redirects the readers of older messages
+    "docs/older-builds.md",  # concerns only the first builds
     "docs/drop-in-files.md",  # deprecated
 }
 

@@ -127,7 +127,7 @@ class Life:
         self.random.choice([self.write, self.snapshot])(cluster)
 
     def step_clock(self, cluster):
-        """A clock that is behind shows only beside earlier files, and not across a fork (agent/backup/README.md, Limits)."""
+        """A clock that is behind shows only beside earlier files, and not across a fork (docs/backup-limits.md)."""
         may_be_behind = not self.has_lost_files and all(other.was_replaced for other in self.clusters if other is not cluster)
         ahead_s = self.random.choice([7201, MONTH_S, -MONTH_S if may_be_behind else 301])
         self.random.choice([self.write, self.snapshot, self.prune])(cluster, ahead_s)

@@ -66,6 +66,11 @@ def check_incident_commands(shell, walk):
     assert "the removal was refused" in shell.run("kubectl usher remove-member etcd-0 -y", status=3)
 
 
+def approve_permit(shell):
+    walk = guides.Walk("docs/troubleshooting.md", shell.folder, shell.env, {})
+    walk.run("Permits", answer="y")
+
+
 def test_the_everyday_commands(secure, tmp_path):
     shell, walk = user_of(secure, tmp_path)
     assert "(y/N)" in shell.run("kubectl delete pod etcd-0", status=None), "the kuberc is in effect"
@@ -85,10 +90,10 @@ def test_the_everyday_commands(secure, tmp_path):
     assert "Forbidden" in shell.run("kubectl usher verify --as nobody", status=1)
     assert member_ids(shell) == before
 
-    walk.run("Replace a member", answer="y")
+    assert "etcd-1 is a healthy voter" in shell.run("kubectl usher replace etcd-1 -y")
     assert list(volume_of(secure, "etcd-1").glob("**/usher-archive-*"))
     check_incident_commands(shell, walk)
-    walk.run("On a new volume", answer="y")
+    shell.run("kubectl usher replace etcd-2 --new-volume -y")
     after = member_ids(shell)
     assert {name for name in before if before[name] != after[name]} == {"etcd-1", "etcd-2"}
     assert {name for name, claim in claims(secure).items() if claim["metadata"]["uid"] != volumes[name]["metadata"]["uid"]} == {"data-etcd-2"}
@@ -96,7 +101,7 @@ def test_the_everyday_commands(secure, tmp_path):
     secure.kubectl("patch", "statefulset", "etcd", "--type=merge", "-p", '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')
     secure.kubectl("set", "env", "statefulset", "etcd", "-c", "usher", "USHER_STALE_DATA=refuse")
     assert "kubectl usher approve etcd-1" in shell.run("kubectl usher replace etcd-1 -y", status=3)
-    walk.run("Approve a permit", answer="y")
+    approve_permit(shell)
     shell.run("kubectl usher replace etcd-1 --wait && kubectl usher verify")
     log_in(secure)
     assert "kept" in read_keys(secure.addresses()[0]) and not secure.record()["data"].get("permit")
