@@ -1,4 +1,4 @@
-/* Every command: its names, its function and its --help. settings_help.c has the flags' texts. */
+/* Every command: its names, its function and its help. settings_table.c has the flags' texts. */
 #include <jansson.h>
 #include <string.h>
 
@@ -21,8 +21,8 @@
 #include "usher/version.h"
 
 static const char inspect[] = "inspection commands", manage[] = "membership and maintenance commands",
-                  backup[] = "backup and recovery commands",
-                  internal[] = "commands for pods, systemd units and `kubectl usher`",
+                  backup[] = "backup and recovery commands", member[] = "commands that run a member",
+                  helpers[] = "commands for pods, systemd units and `kubectl usher`",
                   jobs[] = "commands that `init` and the sidecar run as child processes";
 
 static command_function command_version;
@@ -307,7 +307,7 @@ const struct command command_table[] = {
      .flags = "delete delete-replaced dry-run output for-plugin"},
     {.name = "init",
      .run = command_init,
-     .group = internal,
+     .group = member,
      .summary = "decide how etcd starts, add the member and write the start plan",
      .description =
          "Run before etcd. Decide whether this member restarts with its data, joins the cluster or bootstraps a new "
@@ -319,7 +319,7 @@ const struct command command_table[] = {
      .flags = "name peer-url endpoints bootstrap set-record"},
     {.name = "sidecar",
      .run = command_sidecar,
-     .group = internal,
+     .group = member,
      .summary = "serve probes and metrics, and promote and remove this pod's member",
      .description = "Run beside etcd. Serve probes, status and metrics, promote this pod's learner, and remove the "
                     "member when it leaves. If configured, also take scheduled snapshots and defragment.",
@@ -332,7 +332,8 @@ const struct command command_table[] = {
      .flags = "with-init check-settings listen enable-auth users-file"},
     {.name = "install",
      .run = command_install,
-     .group = internal,
+     .group = helpers,
+     .mark = MARK_INTERNAL,
      .summary = "copy the launcher into a shared directory",
      .description = "Copy the launcher, etcd-usher-exec, from the directory of this program into DIR, a directory that "
                     "etcd's container also mounts. With --wait, then wait up to 60 s until the sidecar with that plan "
@@ -342,8 +343,9 @@ const struct command command_table[] = {
     {.name = "test-restore",
      .run = command_admin,
      .admin = &admin_test_restore_ops,
-     .group = internal,
-     .summary = "restore the backup into a temporary etcd, and compare it with the cluster",
+     .group = helpers,
+     .mark = MARK_INTERNAL,
+     .summary = "restore the backup to a temporary etcd, and compare it with live data",
      .description = "Read the backup in --snapshot-to as a recovery would, start a temporary etcd on it, and compare "
                     "its keys with those of the live cluster at the same revision. Neither the backup nor the cluster "
                     "is changed. It needs an empty data directory, and a new plan directory that it shares with "
@@ -355,8 +357,9 @@ const struct command command_table[] = {
      .flags = "snapshot-to decryption-key member-volume-mib data-dir plan-dir output"},
     {.name = "secrets",
      .run = command_secrets,
-     .group = internal,
-     .summary = "create the password and certificate Secrets, and renew the certificates",
+     .group = helpers,
+     .mark = MARK_INTERNAL,
+     .summary = "create the password and certificate Secrets, and renew certificates",
      .description = "Create the Secrets for etcd's root password, JWT key, CA and certificates, and renew "
                     "certificates that expire soon. The chart runs it as a Job and a CronJob.",
      .usage = "[FLAGS]",
@@ -368,7 +371,8 @@ const struct command command_table[] = {
      .alias = "move",
      .run = command_admin,
      .admin = &admin_migrate_ops,
-     .group = internal,
+     .group = helpers,
+     .mark = MARK_INTERNAL,
      .summary = "print the next step of a migration between two StatefulSets",
      .description =
          "Print the next step of a migration, for `kubectl usher migrate`, which carries it out. Changes nothing. "
@@ -384,7 +388,8 @@ const struct command command_table[] = {
     {.name = "replace",
      .run = command_admin,
      .admin = &admin_replace_ops,
-     .group = internal,
+     .group = helpers,
+     .mark = MARK_INTERNAL,
      .summary = "remove a pod's member, so that the recreated pod joins as a new member",
      .description = "Remove the member of POD, a pod of this StatefulSet, if the cluster can tolerate that. `kubectl "
                     "usher replace` runs this command and then deletes the pod, which joins again as a new member.",
@@ -394,7 +399,8 @@ const struct command command_table[] = {
      .flags = "new-volume expect-plan dry-run output"},
     {.name = "question",
      .run = command_question,
-     .group = internal,
+     .group = helpers,
+     .mark = MARK_INTERNAL,
      .summary = "print the permit that this pod is waiting for, as JSON",
      .description = "Print the permit (a one-time approval) that this pod is waiting for, as one line of JSON. "
                     "`kubectl usher approve` runs this command.",
@@ -404,17 +410,20 @@ const struct command command_table[] = {
      .flags = "plan-dir"},
     {.name = "receive",
      .run = command_receive,
-     .group = internal,
+     .group = helpers,
+     .mark = MARK_INTERNAL,
      .summary = "save a snapshot from standard input on this pod's volume",
      .description = "Read a snapshot from standard input, verify it, and save it as FILE. By default it is saved in "
                     "the data directory (USHER_DATA_DIR), where a restore finds it.",
      .usage = "[FLAGS] [FILE] <SNAPSHOT",
      .examples = "etcd-usher receive <backup.db",
      .flags = "--output FORMAT        table | json: output format (default: table)\n"
-              "--decryption-key FILE  age private key; - reads it from standard input, before the snapshot"},
+              "--decryption-key FILE  age private key; - reads it from standard input, before the snapshot\n"
+              "                       [USHER_DECRYPTION_KEY]"},
     {.name = "errand",
      .run = command_errand,
-     .group = internal,
+     .group = helpers,
+     .mark = MARK_INTERNAL,
      .summary = "wait for a signal, to keep a helper pod running",
      .description = "Wait for SIGTERM, SIGINT or SIGHUP. This keeps a helper pod running, so that `kubectl usher` can "
                     "run other commands in it.",
@@ -424,6 +433,7 @@ const struct command command_table[] = {
      .run = command_admin,
      .admin = &admin_ship_ops,
      .group = jobs,
+     .mark = MARK_INTERNAL,
      .summary = "upload the changes of the local etcd, for a continuous backup",
      .description = "Watch the local etcd, and upload its changes after REVISION to LOCATION as segments. The sidecar "
                     "runs this with --snapshot-changes. Do not run a second one for the same location.",
@@ -434,6 +444,7 @@ const struct command command_table[] = {
     {.name = "ship-volume",
      .run = command_ship_volume,
      .group = jobs,
+     .mark = MARK_INTERNAL,
      .summary = "upload the last changes of a stopped etcd, from its volume",
      .description = "Wait until the local etcd has exited, and upload the changes after REVISION from its database to "
                     "LOCATION as segments. A sidecar with --snapshot-changes runs this before it exits.",
@@ -444,6 +455,7 @@ const struct command command_table[] = {
     {.name = "fetch-snapshot",
      .run = command_fetch_snapshot,
      .group = jobs,
+     .mark = MARK_INTERNAL,
      .summary = "download the snapshot that a new cluster bootstraps from",
      .description = "Download the newest snapshot in LOCATION, apply the later changes of a continuous backup, and "
                     "save the result as FILE. The agent runs this for --restore-from, with --scheduled: it then "
@@ -456,11 +468,12 @@ const struct command command_table[] = {
     {.name = "find-snapshot",
      .run = command_find_snapshot,
      .group = jobs,
+     .mark = MARK_INTERNAL,
      .summary = "print the newest snapshot of a cluster, as JSON",
      .description =
          "Print the newest snapshot in LOCATION of the first cluster in CLUSTER_IDS, or else of the clusters "
          "after it, which it has replaced. Print nothing if there is none. The agent runs this during an "
-         "outage, to advise a restore.",
+         "outage, to advise a restore. With --scheduled, it retries a failure every 15 s.",
      .usage = "[FLAGS] LOCATION CLUSTER_IDS",
      .examples = "etcd-usher find-snapshot s3://backups/prod cdf818194e3a8c32",
      .settings = SETTINGS_FOR_FETCH,
@@ -468,6 +481,7 @@ const struct command command_table[] = {
     {.name = "check-location",
      .run = command_check_location,
      .group = jobs,
+     .mark = MARK_INTERNAL,
      .summary = "print what a backup location has of a running cluster, as JSON",
      .description = "List LOCATION, and print the newest revision of the cluster that its files reach, and any other "
                     "cluster that writes to it. The sidecar runs this with --scheduled, which also records the parent "
@@ -480,6 +494,7 @@ const struct command command_table[] = {
      .run = command_admin,
      .admin = &admin_apply_users_ops,
      .group = jobs,
+     .mark = MARK_INTERNAL,
      .summary = "make etcd's application users match --users-file",
      .description = "Create, update and delete application users through the local etcd, until they match "
                     "--users-file. The sidecar runs this whenever the file changes.",
@@ -499,29 +514,52 @@ const struct command *command_find(const char *name)
     return NULL;
 }
 
-void help_print_overview(FILE *to)
+static void print_commands(FILE *to, enum help_detail detail)
+{
+    const char *group = NULL;
+
+    for (size_t i = 0; i < command_count; i++) {
+        const struct command *command = &command_table[i];
+        if (!help_lists(detail, command->mark))
+            continue;
+        if (command->group != group)
+            fprintf(to, "\n%s:\n", command->group);
+        group = command->group;
+        fprintf(to, "  %-15s  %s%s\n", command->name, command->summary, help_mark_text(command->mark));
+    }
+}
+
+static void print_aliases(FILE *to)
+{
+    fputs("\naliases:\n", to);
+    for (size_t i = 0; i < command_count; i++)
+        if (command_table[i].alias != NULL)
+            fprintf(to, "  %-15s  alias of %s%s\n", command_table[i].alias, command_table[i].name,
+                    help_mark_text(MARK_DEPRECATED));
+}
+
+void help_print_overview(FILE *to, enum help_detail detail)
 {
     fputs("An agent that runs beside each etcd member. It bootstraps the cluster, adds, promotes and removes\n"
           "members, and takes and restores backups.\n\n"
           "usage: etcd-usher COMMAND [FLAGS]\n",
           to);
-    for (size_t i = 0; i < command_count; i++) {
-        if (i == 0 || strcmp(command_table[i].group, command_table[i - 1].group) != 0)
-            fprintf(to, "\n%s:\n", command_table[i].group);
-        fprintf(to, "  %-15s  %s\n", command_table[i].name, command_table[i].summary);
+    print_commands(to, detail);
+    if (detail == HELP_SHORT) {
+        fputs("\nRun `etcd-usher COMMAND -h` for the examples and flags of a command.\n"
+              "Run `etcd-usher --help` for the internal commands, the aliases and the exit codes.\n",
+              to);
+        return;
     }
-    fputs("\naliases:\n", to);
-    for (size_t i = 0; i < command_count; i++)
-        if (command_table[i].alias != NULL)
-            fprintf(to, "  %-15s  alias of %s\n", command_table[i].alias, command_table[i].name);
+    print_aliases(to);
     fputs("\nexit codes:\n"
           "  0  success\n"
           "  1  failure; a retry may succeed\n"
           "  2  invalid usage or settings\n"
           "  3  refused; the message says what an operator must decide\n"
           "  4  timed out\n\n"
-          "Run `etcd-usher COMMAND --help` for the examples and flags of a command. In the agent's container,\n"
-          "commands take the addresses and credentials from its environment.\n",
+          "Run `etcd-usher COMMAND -h` for a command's examples and its own flags, or --help for all flags.\n"
+          "In the agent's container, commands take the addresses and credentials from its environment.\n",
           to);
 }
 

@@ -8,4 +8,4 @@ extern const size_t command_count;
 
 /* By name or alias; NULL if there is none. */
 const struct command *command_find(const char *name);
-void help_print_overview(FILE *to);
+void help_print_overview(FILE *to, enum help_detail detail);

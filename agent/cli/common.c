@@ -12,14 +12,6 @@
 #include "usher/util/typed_text.h"
 #include "usher/volume/password.h"
 
-bool command_wants_help(int argc, char *const argv[])
-{
-    for (int i = 1; i < argc; i++)
-        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
-            return true;
-    return argc == 2 && strcmp(argv[1], "help") == 0;
-}
-
 /* An unknown variable is only a warning: other software may set such names, as Kubernetes does for a Service. */
 static void warn_of_typos(void)
 {

@@ -51,33 +51,26 @@ bool setting_is_for(enum settings_command command, const struct setting *setting
     return (setting->commands & profiles[command].rows) != 0;
 }
 
-/* These are meant for one run. As variables of a pod they would change every later run. */
-bool setting_has_variable(const struct setting *setting)
+const char *setting_help(enum settings_command command, const struct setting *setting)
 {
-    static const char *const flags_only[] = {"to-revision",    "to-time",      "from-revision", "from-time",
-                                             "from",           "from-cluster", "deletes",       "write",
-                                             "overwrite",      "keys",         "rotate",        "rotate-user",
-                                             "check-settings", "for-plugin",   "source-cluster"};
-
-    for (size_t i = 0; i < sizeof flags_only / sizeof flags_only[0]; i++)
-        if (strcmp(setting->flag, flags_only[i]) == 0)
-            return false;
-    return true;
+    return (setting->help_for.commands & profiles[command].rows) != 0 ? setting->help_for.text : setting->help;
 }
+
+size_t spelling_count(void) { return 2 * setting_count; }
 
 const char *spelling_at(size_t i)
 {
-    return i < SETTING_COUNT ? settings_table[i].flag : setting_alias(&settings_table[i - SETTING_COUNT]);
+    return i < setting_count ? settings_table[i].flag : settings_table[i - setting_count].alias;
 }
 
 const struct setting *setting_find(const char *word)
 {
     size_t length = strcspn(word, "=");
 
-    for (size_t i = 0; i < SPELLING_COUNT; i++) {
+    for (size_t i = 0; i < spelling_count(); i++) {
         const char *flag = spelling_at(i);
         if (flag != NULL && strlen(flag) == length && strncmp(flag, word, length) == 0)
-            return &settings_table[i % SETTING_COUNT];
+            return &settings_table[i % setting_count];
     }
     return NULL;
 }
@@ -115,11 +108,6 @@ static const char *from_environment(const struct setting *setting, char *const e
 
 enum { SHOWN_BYTES = 100 }; /* of a value in a message */
 
-static bool is_secret(const struct setting *setting)
-{
-    return strcmp(setting->flag, "user") == 0 || strcmp(setting->flag, "snapshot-recipients") == 0;
-}
-
 static void apply(const struct setting *setting, struct settings *settings, const char *source, const char *value,
                   struct usher_error *problems)
 {
@@ -134,8 +122,8 @@ static void apply(const struct setting *setting, struct settings *settings, cons
         return;
     cause = typed_text_hint(value);
     settings_problem(problems, "%s: invalid value \"%.*s%s\": expected %s%s%s", source,
-                     is_secret(setting) ? 0 : SHOWN_BYTES, value,
-                     is_secret(setting) || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text,
+                     setting->is_secret ? 0 : SHOWN_BYTES, value,
+                     setting->is_secret || strlen(value) > SHOWN_BYTES ? "..." : "", allowed.text,
                      cause != NULL ? "; " : "", cause != NULL ? cause : "");
 }
 
@@ -160,7 +148,7 @@ static const char *only_completion(enum settings_command command, const char *na
     const char *found = NULL;
     size_t count = 0;
 
-    for (size_t i = 0; i < SETTING_COUNT; i++)
+    for (size_t i = 0; i < setting_count; i++)
         if (setting_is_for(command, &settings_table[i]) && strncmp(settings_table[i].flag, name, strlen(name)) == 0) {
             found = settings_table[i].flag;
             count++;
@@ -176,11 +164,11 @@ static const char *suggest_flag(enum settings_command command, const char *word)
 
     snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
     variable_of("ETCD", name, variable);
-    for (size_t i = 0; i < SETTING_COUNT; i++) {
+    for (size_t i = 0; i < setting_count; i++) {
         const struct setting *setting = &settings_table[i];
         if (setting_is_for(command, setting) &&
             (typo_is_of(name, strlen(name), setting->flag) ||
-             (setting_alias(setting) != NULL && typo_is_of(name, strlen(name), setting_alias(setting))) ||
+             (setting->alias != NULL && typo_is_of(name, strlen(name), setting->alias)) ||
              (setting->variables[1] != NULL && strcmp(setting->variables[1], variable) == 0) ||
              (setting->variables[0] != NULL && strcmp(setting->variables[0], variable) == 0)))
             return setting->flag;
@@ -193,7 +181,7 @@ bool settings_is_typo(const char *variable, char out_meant[64])
     size_t length = strcspn(variable, "=");
     bool is_near = false;
 
-    for (size_t i = 0; i < SPELLING_COUNT && strncmp(variable, "USHER_", 6) == 0; i++) {
+    for (size_t i = 0; i < spelling_count() && strncmp(variable, "USHER_", 6) == 0; i++) {
         char name[64];
         if (spelling_at(i) == NULL)
             continue;
@@ -216,23 +204,23 @@ static void unknown_flag(enum settings_command command, const char *word, const 
     if (meant != NULL)
         settings_problem(problems, "%.*s: no such flag; did you mean --%s?", length, word, meant);
     else if (word[1] != '-')
-        settings_problem(problems, "%.*s: no such flag; flags begin with two dashes (see --help)", length, word);
+        settings_problem(problems, "%.*s: no such flag; flags begin with two dashes (see -h)", length, word);
     else
-        settings_problem(problems, "%.*s: no such flag (see --help)", length, word);
+        settings_problem(problems, "%.*s: no such flag (see -h)", length, word);
 }
 
 /* `word` is the argument that contains the flag. Uses optarg and optind as getopt left them. */
 static void take_flag(enum settings_command command, size_t spelling, const char *word, const char **out_value,
                       struct usher_error *problems)
 {
-    const struct setting *setting = &settings_table[spelling % SETTING_COUNT];
+    const struct setting *setting = &settings_table[spelling % setting_count];
     const char *flag = spelling_at(spelling);
     bool has_equals = strchr(word, '=') != NULL;
 
     if (strcspn(word + 2, "=") != strlen(flag)) { /* no abbreviations: a new flag could make them ambiguous */
         unknown_flag(command, word, setting->flag, problems);
     } else if (!setting_is_for(command, setting)) {
-        settings_problem(problems, "--%s: not a flag of this command (see --help)", flag);
+        settings_problem(problems, "--%s: not a flag of this command (see -h)", flag);
     } else if (!has_equals && optarg != NULL && strncmp(optarg, "--", 2) == 0) {
         settings_problem(problems, "--%s needs a value", flag);
         optind--; /* it is the next flag */
@@ -257,14 +245,14 @@ static void take_argument(enum settings_command command, const char *word, struc
 }
 
 /* Collects the flags' values. If a flag is repeated, the last one wins. */
-static void read_flags(enum settings_command command, int argc, char *const argv[], const char *values[SPELLING_COUNT],
+static void read_flags(enum settings_command command, int argc, char *const argv[], const char *values[SPELLINGS_MAX],
                        struct settings *settings, struct usher_error *problems)
 {
-    struct option options[SPELLING_COUNT + 1] = {0}, *option = options;
+    struct option options[SPELLINGS_MAX + 1] = {0}, *option = options;
     int index = 0, found, reported = 0;
 
-    for (size_t i = 0; i < SPELLING_COUNT; i++) {
-        bool is_switch = settings_table[i % SETTING_COUNT].value_name == NULL;
+    for (size_t i = 0; i < spelling_count(); i++) {
+        bool is_switch = settings_table[i % setting_count].value_name == NULL;
         if (spelling_at(i) != NULL)
             *option++ =
                 (struct option){spelling_at(i), is_switch ? optional_argument : required_argument, NULL, (int)i + 256};
@@ -377,11 +365,11 @@ static bool uses_record(enum settings_command command, const struct settings *se
 
 /* The value of a row and its source; NULL if it is not set. A flag overrides the variables, however either is spelled.
  * Two flags, or two variables, that spell the same setting must agree. */
-static const char *find_value(size_t row, const char *const values[SPELLING_COUNT], char *const environment[],
+static const char *find_value(size_t row, const char *const values[SPELLINGS_MAX], char *const environment[],
                               char out_source[64], struct usher_error *problems)
 {
     const struct setting *setting = &settings_table[row];
-    const char *alias = setting_alias(setting), *value = values[row], *alias_value = values[SETTING_COUNT + row];
+    const char *alias = setting->alias, *value = values[row], *alias_value = values[setting_count + row];
     char alias_source[64] = "";
 
     if (value != NULL || alias_value != NULL) {
@@ -415,7 +403,7 @@ static bool row_is(size_t i, const char *flag) { return strcmp(settings_table[i]
 bool settings_read(enum settings_command command, int argc, char *const argv[], char *const environment[],
                    struct settings *settings, struct usher_error *err)
 {
-    const char *values[SPELLING_COUNT] = {NULL};
+    const char *values[SPELLINGS_MAX] = {NULL};
     struct usher_error problems = {0};
     struct settings_given given = {0};
 
@@ -424,7 +412,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
     settings->argument_count = argc;
     settings->arguments = argv;
     read_flags(command, argc, argv, values, settings, &problems);
-    for (size_t i = 0; i < SETTING_COUNT; i++) {
+    for (size_t i = 0; i < setting_count; i++) {
         char source[64];
         const char *value;
         if (!setting_is_for(command, &settings_table[i]))
@@ -435,7 +423,7 @@ bool settings_read(enum settings_command command, int argc, char *const argv[], 
         /* In a pod, `restore` inherits the variable that was meant for the first bootstrap. */
         if (command == SETTINGS_FOR_RESTORE && row_is(i, "reset-root-password"))
             value = values[i];
-        if (!setting_has_variable(&settings_table[i]))
+        if (settings_table[i].is_flag_only)
             value = values[i];
         if (value == NULL)
             value = settings_table[i].fallback;
@@ -536,4 +524,4 @@ char **settings_environment(const struct settings *settings, char *const environ
     return added.list;
 }
 
-const char *settings_flag_at(size_t index) { return index < SETTING_COUNT ? settings_table[index].flag : NULL; }
+const char *settings_flag_at(size_t index) { return index < setting_count ? settings_table[index].flag : NULL; }

@@ -100,25 +100,39 @@ bool setting_value_parse(const struct setting_value *value, const char *text, st
 
 struct setting {
     const char *flag;
-    const char *variables[2]; /* in addition to USHER_<FLAG>; see setting_has_variable() */
-    struct setting_value value;
-    const char *fallback;   /* the default, parsed like any other value; NULL = none */
+    const char *alias;      /* its deprecated spelling, which also has a USHER_ variable; NULL = none */
     const char *value_name; /* NULL: a switch */
-    int commands;
+    struct setting_value value;
+    const char *fallback; /* the default, parsed like any other value; NULL = none */
+
+    int commands;             /* the FOR_* bits of those that accept it */
+    const char *group;        /* its heading in --help; NULL = each of its commands lists it as its own */
+    const char *variables[2]; /* those of other programs, which are read after USHER_<FLAG> */
+    bool is_flag_only;        /* it is meant for one run: as a variable of a pod, it would change every later run */
+    bool is_consent;          /* the same, but its variable is released: that is read, and the help omits it */
+    bool is_secret;           /* messages omit an invalid value */
+    enum help_mark mark;
+
+    /* Completions read the allowed values from a text that starts with "a | b". The reference reads "(default: ...)" at
+     * its end. */
+    const char *help;
+    struct {
+        int commands;
+        const char *text;
+    } help_for; /* replaces `help` in the commands in which the setting has another meaning */
 };
 
-enum { SETTING_COUNT = 129 };
-extern const struct setting settings_table[SETTING_COUNT];
-/* False if only its flag sets it. */
-bool setting_has_variable(const struct setting *setting);
-/* The older spelling of the flag, which also has its USHER_ variable; NULL = none. */
-const char *setting_alias(const struct setting *setting);
-/* Spelling i is the flag of row i, and spelling SETTING_COUNT + i is its alias, or NULL. */
-enum { SPELLING_COUNT = 2 * SETTING_COUNT };
+enum { SETTINGS_MAX = 256, SPELLINGS_MAX = 2 * SETTINGS_MAX };
+extern const struct setting settings_table[];
+extern const size_t setting_count;
+
+/* Spelling i is the flag of row i, and spelling setting_count + i is its alias, or NULL. */
+size_t spelling_count(void);
 const char *spelling_at(size_t i);
 /* By its flag or alias, which may be followed by "=VALUE"; NULL if there is none. */
 const struct setting *setting_find(const char *word);
 bool setting_is_for(enum settings_command command, const struct setting *setting);
+const char *setting_help(enum settings_command command, const struct setting *setting);
 
 /* Builds the variable name for a flag: "USHER" and "snapshot-to" give USHER_SNAPSHOT_TO. */
 void variable_of(const char *program, const char *flag, char out[64]);

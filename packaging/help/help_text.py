@@ -2,7 +2,7 @@
 import functools
 import re
 import subprocess
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 OWN_FLAGS = "flags"  # the heading of a command's own flags; shared flags have headings such as "S3 flags"
 
@@ -57,14 +57,12 @@ def flags_of(program: str, command: str) -> list[Flag]:
 
 
 def all_flags(program: str) -> list[Flag]:
-    """Each flag of the commands that take settings, with all commands that accept it. Its group is the shared one, if any command lists it there."""
-    flags: dict[str, Flag] = {}
+    """Each meaning of each flag, with the commands in which it has that meaning. Its group is the shared one, if any command lists it there."""
+    flags: dict[tuple[str, str], Flag] = {}
+    groups: dict[str, str] = {}
     for command in commands_of(program):
-        accepted = flags_of(program, command.name)
-        takes_settings = any(flag.variables for flag in accepted)
-        for flag in accepted:
-            if takes_settings or flag.name in flags:
-                known = flags.setdefault(flag.name, flag)
-                known.commands.append(command.name)
-                known.group = flag.group if known.group == OWN_FLAGS else known.group
-    return list(flags.values())
+        for flag in flags_of(program, command.name):
+            flags.setdefault((flag.name, flag.text), flag).commands.append(command.name)
+            if flag.group != OWN_FLAGS:
+                groups[flag.name] = flag.group
+    return [replace(flag, group=groups.get(flag.name, OWN_FLAGS)) for flag in flags.values()]

@@ -11,9 +11,6 @@ struct command;
 typedef enum usher_exit command_function(const struct command *command, int argc, char *argv[]);
 
 /* --- Helpers for all commands (common.c) --- */
-/* Returns true for --help or -h in any position, or for `help` as the only argument. */
-bool command_wants_help(int argc, char *const argv[]);
-
 /* Reads the settings, which the caller frees, and sets up logging. If settings are invalid, it prints all of them, sets
  * *out_exit, and returns NULL. */
 USHER_MUST_CHECK struct settings *command_read_settings(const struct command *command, int argc, char *argv[],
@@ -36,18 +33,19 @@ struct admin_ops;
 
 struct command {
     const char *name;
-    const char *alias; /* the older name; NULL = none */
+    const char *alias; /* its deprecated name; NULL = none */
     command_function *run;
-    const struct admin_ops *admin;  /* what command_admin() runs; NULL for other functions */
-    const char *group, *summary;    /* its heading and its line in `etcd-usher --help` */
+    const struct admin_ops *admin; /* what command_admin() runs; NULL for other functions */
+    const char *group, *summary;   /* its heading and its line in `etcd-usher --help` */
+    enum help_mark mark;
     const char *description;        /* one paragraph */
     const char *usage;              /* the arguments, one form a line */
     const char *examples;           /* lines of "# comment" and "etcd-usher ..." */
     enum settings_command settings; /* UNKNOWN: it parses its own arguments */
-    /* With settings: the flags to list first, separated by spaces. Without: the text of its flags section, or NULL. */
+    /* With settings: its own flags in order, separated by spaces. Without: the text of its flags section, or NULL. */
     const char *flags;
 };
 
-void help_print_command(FILE *to, const struct command *command);
+void help_print_command(FILE *to, const struct command *command, enum help_detail detail);
 /* Prints the usage of this command to standard error. Returns USHER_EXIT_USAGE. */
 enum usher_exit help_usage_error(const struct command *command);

@@ -241,8 +241,25 @@ bool typo_is_of(const char *typed, size_t length, const char *known);
 const char *settings_flag_at(size_t index);
 
 enum { HELP_COLUMNS = 100 };
-/* The flags of a command for --help: first those in `own` (names separated by spaces), then the others in groups. */
-void settings_print_flags(FILE *to, enum settings_command command, const char *own);
+
+enum help_detail {
+    HELP_NONE = 0,
+    HELP_SHORT,    /* -h: what people type */
+    HELP_COMPLETE, /* --help: installed plugins, the completions and the reference read it, so it omits no name */
+};
+
+/* The mark of a command or a setting. It affects only the help. */
+enum help_mark {
+    MARK_NONE = 0,
+    MARK_INTERNAL,   /* for the chart, the plugin or the agent itself */
+    MARK_DEPRECATED, /* it keeps working, and its help names the replacement */
+};
+
+bool help_lists(enum help_detail detail, enum help_mark mark);
+const char *help_mark_text(enum help_mark mark); /* a suffix such as " (internal)", or "" */
+/* Prints a command's own flags: those in `first` (names separated by spaces), then those without a group. HELP_COMPLETE
+ * adds the shared flags by group, and the variables. */
+void settings_print_flags(FILE *to, enum settings_command command, const char *first, enum help_detail detail);
 /* Wraps `text` at HELP_COLUMNS. The cursor is at column `indent`, and further lines start there. */
 void help_print_wrapped(FILE *to, const char *text, size_t indent);
 

@@ -14,19 +14,21 @@
 #include "usher/cli/command.h"
 
 /* The command's help, or the overview if `command` is NULL. Valid until the next call. */
-static const char *help_of(const struct command *command)
+static const char *help_with(const struct command *command, enum help_detail detail)
 {
     static char text[64 * 1024];
     FILE *memory = fmemopen(text, sizeof text, "w");
 
     assert_non_null(memory);
     if (command != NULL)
-        help_print_command(memory, command);
+        help_print_command(memory, command, detail);
     else
-        help_print_overview(memory);
+        help_print_overview(memory, detail);
     assert_int_equal(fclose(memory), 0);
     return text;
 }
+
+static const char *help_of(const struct command *command) { return help_with(command, HELP_COMPLETE); }
 
 static unsigned count_flag(const char *help, const char *flag)
 {
@@ -39,36 +41,62 @@ static unsigned count_flag(const char *help, const char *flag)
     return count;
 }
 
+static void assert_fits(const char *help)
+{
+    for (const char *line = help; *line != '\0'; line += strcspn(line, "\n") + 1)
+        if (strcspn(line, "\n") > 100)
+            fail_msg("too long: %.*s", (int)strcspn(line, "\n"), line);
+}
+
 static void no_line_exceeds_100_columns(void **state)
 {
     (void)state;
-    for (size_t i = 0; i <= command_count; i++)
-        for (const char *line = help_of(i < command_count ? &command_table[i] : NULL); *line != '\0';
-             line += strcspn(line, "\n") + 1)
-            if (strcspn(line, "\n") > 100)
-                fail_msg("too long: %.*s", (int)strcspn(line, "\n"), line);
+    for (size_t i = 0; i <= command_count; i++) {
+        const struct command *command = i < command_count ? &command_table[i] : NULL;
+        assert_fits(help_with(command, HELP_SHORT));
+        assert_fits(help_with(command, HELP_COMPLETE));
+    }
 }
 
 /* docs/reference/flags.md is generated from the help, so this also makes it complete. */
 static void each_accepted_flag_is_listed_once(void **state)
 {
-    bool is_listed[SPELLING_COUNT] = {false};
+    bool is_listed[SPELLINGS_MAX] = {false};
 
     (void)state;
     for (const struct command *command = command_table; command < command_table + command_count; command++) {
         const char *help = help_of(command);
-        for (size_t i = 0; i < SPELLING_COUNT && command->settings != SETTINGS_FOR_UNKNOWN; i++) {
-            bool is_accepted = setting_is_for(command->settings, &settings_table[i % SETTING_COUNT]);
+        for (size_t i = 0; i < spelling_count() && command->settings != SETTINGS_FOR_UNKNOWN; i++) {
+            bool is_accepted = setting_is_for(command->settings, &settings_table[i % setting_count]);
             if (spelling_at(i) != NULL && count_flag(help, spelling_at(i)) != is_accepted)
                 fail_msg("%s lists --%s %u times", command->name, spelling_at(i), count_flag(help, spelling_at(i)));
             is_listed[i] |= is_accepted;
         }
-        if (strstr(help, "\nother flags:") != NULL)
-            fail_msg("%s does not list all of its own flags first", command->name);
     }
-    for (size_t i = 0; i < SETTING_COUNT; i++)
+    for (size_t i = 0; i < setting_count; i++)
         if (!is_listed[i])
             fail_msg("no command lists --%s", settings_table[i].flag);
+}
+
+static void each_own_flag_is_accepted(void **state)
+{
+    (void)state;
+    for (const struct command *command = command_table; command < command_table + command_count; command++) {
+        const char *rest = command->settings != SETTINGS_FOR_UNKNOWN ? command->flags : "";
+        char name[ENTRY_BYTES];
+        while (parse_next_entry(&rest, " ", name))
+            if (setting_find(name) == NULL || !setting_is_for(command->settings, setting_find(name)))
+                fail_msg("%s does not accept its own flag --%s", command->name, name);
+    }
+}
+
+static void the_rows_of_a_group_are_adjacent(void **state)
+{
+    (void)state;
+    for (size_t i = 1; i < setting_count; i++)
+        for (size_t k = 0; k < i && settings_table[i].group != settings_table[i - 1].group; k++)
+            if (settings_table[k].group == settings_table[i].group)
+                fail_msg("--%s is apart from its group", settings_table[i].flag);
 }
 
 static void own_flags_come_first(void **state)
@@ -118,10 +146,9 @@ static void every_example_parses(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_line_exceeds_100_columns),
-        cmocka_unit_test(each_accepted_flag_is_listed_once),
-        cmocka_unit_test(own_flags_come_first),
-        cmocka_unit_test(every_example_parses),
+        cmocka_unit_test(no_line_exceeds_100_columns), cmocka_unit_test(each_accepted_flag_is_listed_once),
+        cmocka_unit_test(each_own_flag_is_accepted),   cmocka_unit_test(the_rows_of_a_group_are_adjacent),
+        cmocka_unit_test(own_flags_come_first),        cmocka_unit_test(every_example_parses),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -287,7 +287,7 @@ static void help_shows_every_flag(void **state)
 
     (void)state;
     assert_non_null(memory);
-    settings_print_flags(memory, SETTINGS_FOR_SIDECAR, "");
+    settings_print_flags(memory, SETTINGS_FOR_SIDECAR, "", HELP_COMPLETE);
     fclose(memory);
     for (line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
         char flag[64];
