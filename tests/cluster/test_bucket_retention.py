@@ -49,11 +49,13 @@ def test_only_what_the_period_does_not_need_is_deleted(aged):
     done, deleted = snapshot()
     assert done.returncode == 0 and "warning" not in done.stdout + done.stderr, done
     assert deleted == expired
-    assert snapshot()[1] == set()
+    done, deleted = snapshot()
+    assert done.returncode == 0 and deleted == set(), done
 
 
 def test_a_count_alone_deletes_nothing_in_a_bucket(aged):
-    assert aged[0]("--snapshot-keep=1")[1] == set()
+    done, deleted = aged[0]("--snapshot-keep=1")
+    assert done.returncode == 0 and deleted == set(), done
 
 
 @pytest.mark.parametrize("listing", ["continuation-token.*prefix=etcd%2Fetcd-", "prefix=etcd%2Fchanges-"], ids=["snapshots", "segments"])

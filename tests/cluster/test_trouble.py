@@ -15,16 +15,18 @@ def order_to_leave(pod, *flags):
 
 
 def test_join_waits_for_a_paused_voter(bed):
-    """A voter is paused: adding is refused by etcd, or waits; the joiner says for what, and goes on when it is back."""
-    pods = bed.set(4, leave="asked")
-    bed.grow(pods[:3])
-    pods[2].etcd.signal(signal.SIGSTOP)
-    pods[3].begin()
+    """The quorum needs both voters. With one of three paused, etcd may accept a learner."""
+    _, paused, joining = pods = bed.set(3, leave="asked")
+    bed.grow(pods[:2])
+    paused.etcd.signal(signal.SIGSTOP)
+    joining.begin()
+    init = joining.starting
+    wait_until(lambda: "no-quorum-wait" in init.log.read_text() or not init.is_running, "init reports the missing quorum")
     time.sleep(3)
-    assert not pods[3].starting.popen.poll()
-    pods[2].etcd.signal(signal.SIGCONT)
-    wait_until(pods[3].go_on, "init ends", limit=90)
-    pods[3].wait_ready()
+    assert init.is_running, init.tail()
+    paused.etcd.signal(signal.SIGCONT)
+    wait_until(joining.go_on, "init ends", limit=90)
+    joining.wait_ready()
     bed.check(pods)
 
 
@@ -49,11 +51,17 @@ def test_two_voters_to_one(bed):
 
 
 def test_sidecar_dies_while_leaving(bed):
-    """kill -9 of the sidecar in the middle of a leave: a second ask finishes it."""
+    """The sidecar is killed during a leave, which a paused voter delays. A second request finishes the leave."""
     pods = bed.grow(bed.set(3))
+    leader = leader_of(pods)
+    paused = next(pod for pod in pods if pod is not leader)
+    paused.etcd.signal(signal.SIGSTOP)
     asked = subprocess.Popen([USHER, "leave", f"--plan-dir={pods[2].plan}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    wait_until(lambda: "leave-quorum" in pods[2].sidecar.log.read_text(), "the leave waits for the paused voter")
+    assert asked.poll() is None
     pods[2].sidecar.kill()
-    asked.wait(60)
+    assert asked.wait(60) != 0 and len(bed.members(leader)) == 3
+    paused.etcd.signal(signal.SIGCONT)
     pods[2].start_sidecar()
     wait_until(lambda: order_to_leave(pods[2]).returncode == 0, "it has left", every=0.5)
     pods[2].stop()
