@@ -249,12 +249,12 @@ static void wait_to_retry(struct admin_command *admin, const struct admin_decisi
     (void)admin_sleep(admin, RETRY_MS, by);
 }
 
-static void print_done(const struct admin_command *admin, const char *prefix, enum reason reason, bool has_simulated)
+static void print_done(const struct admin_command *admin, enum reason reason, bool has_simulated)
 {
+    const char *prefix = admin->done_prefix != NULL ? admin->done_prefix : "";
     struct message message;
 
-    message_set(&message, "%s%s%s", has_simulated ? "expected result: " : "", prefix != NULL ? prefix : "",
-                reason_sentence(reason));
+    message_set(&message, "%s%s%s", has_simulated ? "expected result: " : "", prefix, reason_sentence(reason));
     if (reason_has_remedy(reason))
         message_next(&message, "%s", reason_remedy(reason));
     admin_print(admin, "%s", message.text);
@@ -288,7 +288,7 @@ enum usher_exit admin_run(struct admin_command *admin, const struct admin_ops *o
         last = decision;
         admin->decision = decision = ops->decide(admin);
         if (decision.action == ADMIN_DONE) {
-            print_done(admin, ops->done_prefix, decision.reason, has_simulated);
+            print_done(admin, decision.reason, has_simulated);
             return USHER_EXIT_DONE;
         }
         if (decision.action == ADMIN_REFUSE)

@@ -53,8 +53,18 @@ static enum usher_exit run_and_report(struct admin_command *admin, const struct 
     return result;
 }
 
+/* Installed kubectl plugins call these commands by their deprecated names, and match these phrases. */
+static const char *released_phrase(const struct admin_command *admin, const char *name)
+{
+    if (strcmp(name, "retire") == 0)
+        return "who was to go is out: ";
+    if (strcmp(name, "shrink") == 0 && !admin_wants_json(admin))
+        return "the database files are no larger than they have to be: ";
+    return NULL;
+}
+
 static enum usher_exit run(struct parts *parts, const struct settings *settings, const struct admin_ops *ops,
-                           struct usher_error *err)
+                           const char *name, struct usher_error *err)
 {
     enum usher_exit result = USHER_EXIT_FAILED;
     struct wake *wake = NULL;
@@ -65,7 +75,9 @@ static enum usher_exit run(struct parts *parts, const struct settings *settings,
         admin_init(&parts->admin, settings, &parts->real.world, real_world_store(&parts->real));
         parts->admin.print = print_line;
         parts->admin.callback_self = &parts->real.world;
-        parts->admin.confirm = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? confirm : NULL;
+        parts->admin.done_prefix = released_phrase(&parts->admin, name);
+        parts->admin.is_on_terminal = isatty(STDOUT_FILENO) == 1;
+        parts->admin.confirm = isatty(STDIN_FILENO) && parts->admin.is_on_terminal ? confirm : NULL;
         if (ops->read_input == NULL || ops->read_input(&parts->admin, err))
             result = run_and_report(&parts->admin, ops, err);
         real_world_done(&parts->real);
@@ -76,17 +88,14 @@ static enum usher_exit run(struct parts *parts, const struct settings *settings,
 
 static enum usher_exit run_command(const struct command *command, const struct settings *settings, const char *name)
 {
-    struct admin_ops retire = admin_remove_member_ops;
     struct parts *parts = calloc(1, sizeof *parts);
     struct usher_error err = {.text = "out of memory"};
     enum usher_exit result = USHER_EXIT_FAILED;
 
-    /* The kubectl plugins call `retire`, and hide the line that starts with this phrase. */
-    retire.done_prefix = "who was to go is out: ";
     command_harden();
     footprint_shrink_thread_stacks();
     if (parts != NULL)
-        result = run(parts, settings, strcmp(name, "retire") == 0 ? &retire : command->admin, &err);
+        result = run(parts, settings, command->admin, name, &err);
     free(parts);
     return command_report(name, result, &err);
 }

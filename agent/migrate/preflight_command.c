@@ -45,6 +45,7 @@ static enum usher_exit check(struct parts *parts, struct usher_error *err)
     if (real_world_init(&parts->real, parts->settings, wake, err)) {
         preflight_init(&parts->preflight, parts->settings, &parts->real.world, real_world_store(&parts->real));
         parts->preflight.admin.print = print_progress;
+        parts->preflight.admin.is_on_terminal = isatty(STDOUT_FILENO) == 1;
         result = preflight_run(&parts->preflight, err);
         if ((result == USHER_EXIT_DONE || result == USHER_EXIT_REFUSED) && !print(parts, err))
             result = USHER_EXIT_FAILED;

@@ -57,6 +57,19 @@ static void add_result(const struct preflight *preflight, bool is_ok, struct bou
     json_decref(result);
 }
 
+/* Installed kubectl plugins match "To mend before the move: " and "Nothing stops the move;". */
+static void add_verdict(const struct preflight *preflight, size_t stop_count, struct bounded_text *out)
+{
+    if (preflight->admin.is_on_terminal && stop_count > 0)
+        (void)bounded_text_printf(out, "Checks that block the migration: %zu", stop_count);
+    else if (preflight->admin.is_on_terminal)
+        (void)bounded_text_add_c(out, "Passed: no check blocks the migration");
+    else if (stop_count > 0)
+        (void)bounded_text_printf(out, "To mend before the move: %zu (checks that block the migration)", stop_count);
+    else
+        (void)bounded_text_add_c(out, "Nothing stops the move; no check blocks the migration");
+}
+
 void preflight_report(const struct preflight *preflight, struct bounded_text *out)
 {
     size_t counts[SEVERITY_STOP + 1] = {0};
@@ -78,11 +91,7 @@ void preflight_report(const struct preflight *preflight, struct bounded_text *ou
         add_result(preflight, counts[SEVERITY_STOP] == 0, out);
         return;
     }
-    if (counts[SEVERITY_STOP] > 0)
-        (void)bounded_text_printf(out, "To mend before the move: %zu (checks that block the migration)",
-                                  counts[SEVERITY_STOP]);
-    else
-        (void)bounded_text_add_c(out, "Nothing stops the move; no check blocks the migration");
+    add_verdict(preflight, counts[SEVERITY_STOP], out);
     (void)bounded_text_printf(out, "; warnings: %zu; notes: %zu. Nothing was changed.\n", counts[SEVERITY_WARN],
                               counts[SEVERITY_NOTE]);
 }

@@ -160,7 +160,7 @@ def test_damage_is_named(check, key):
                            (whole.replace(b"\n--- ", b"\n-> added\n\n--- ", 1), "MAC"), (whole[:100], "header"), (whole[:HEADER - 1], "header"),
                            (whole.replace(b"\n--- ", b"=\n--- ", 1), "header"), (whole.replace(b"-> X25519 ", b"-> X25519  ", 1), "header")]:
         result = check(content, key.file)
-        assert result["reason"] == "snapshot-incomplete" and words in result["message"] and "is no whole snapshot" in result["message"], (words, result)
+        assert result["reason"] == "snapshot-incomplete" and words in result["message"] and "is truncated or corrupt" in result["message"], (words, result)
     with_passphrase = re.sub(b"-> X25519 .*", b"-> scrypt ajMFur+EJLGaohv/dLRGnw 18", whole, count=1)
     for content, words in (age(plain, "-a", "-r", key.public), "armor"), (with_passphrase, "passphrase"):
         result = check(content, key.file)

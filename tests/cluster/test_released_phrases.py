@@ -2,6 +2,7 @@
 import contextlib
 import os
 import re
+import shlex
 import socket
 import subprocess
 
@@ -14,6 +15,11 @@ from bed.stateful_set import environment_of
 def output_of(pod, *words, stdin=b"", **env):
     return subprocess.run([pod.usher, *words], env={"PATH": os.environ["PATH"], **environment_of(pod), "USHER_LOG_FORMAT": "text", **env}, input=stdin,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120).stdout.decode()
+
+
+def terminal_output_of(pod, *words):
+    return subprocess.run(["script", "-qc", shlex.join(map(str, [pod.usher, *words])), "/dev/null"], env={"PATH": os.environ["PATH"], **environment_of(pod)},
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120).stdout
 
 
 def assert_matches(pattern, output):
@@ -69,3 +75,18 @@ def test_phrases_that_the_first_plugin_matches(bed):
     second.kill()
     rescue = output_of(first, "rescue", f"--gone={second.name},{third.name}")
     assert_matches(rf"^{first.name} \({member:x}, .*: its volume has the newest data that is left\. ", rescue)
+
+
+@pytest.mark.one_version
+def test_the_phrases_are_omitted_where_no_plugin_reads_them(bed):
+    pod = bed.set(1)[0].start_and_wait()
+    file = bed.folder / "snapshot.db"
+    output_of(pod, "snapshot", file)
+    assert_matches(r"^defragmentation is complete$", output_of(pod, "defrag"))
+    assert_matches(r"^defragmentation is complete$", output_of(pod, "shrink", "--output=json"))
+    assert_matches(r"^Passed: no check blocks", terminal_output_of(pod, "preflight", f"--reach={pod.peer}"))
+    with silent_url(bed.address(100)) as url:
+        assert_matches(r"^Checks that block the migration: 1;", terminal_output_of(pod, "preflight", f"--reach={url}"))
+    assert_matches(r"^The snapshot is intact", terminal_output_of(pod, "snapshot", file, "--check"))
+    file.write_bytes(file.read_bytes()[:-100])
+    assert_matches(r"snapshot.db is truncated or corrupt", output_of(pod, "snapshot", file, "--check"))

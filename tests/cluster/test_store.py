@@ -116,7 +116,7 @@ def test_the_newest_is_fetched(bed, s3, tool):
         assert tool("fetch", "s3://backups/a b/c&d=é", file) == place and file.read_bytes() == content and file.stat().st_mode & 0o777 == 0o600
         del stored[place.removeprefix("s3://backups/")]
     assert len([each for each in s3.requests if "partNumber" in each]) == 4 and not s3.uploads
-    assert "is no whole snapshot" in tool("fetch", "s3://backups/a b/c&d=é", file) and file.read_bytes() == content
+    assert "is truncated or corrupt" in tool("fetch", "s3://backups/a b/c&d=é", file) and file.read_bytes() == content
     file.unlink()
     stored["whole.db"], s3.cut_after = content, 1_200_000  # it goes on where it broke off
     assert tool("fetch", "s3://backups/whole.db", file) == "s3://backups/whole.db" and file.read_bytes() == content and s3.requests.count("GET /backups/whole.db") == 3
@@ -141,7 +141,7 @@ def test_a_check(bed, s3, tool):
     assert "is whole" in checked("s3://backups/x", WRITER, sent.format(*KEY), "--s3-credentials=-"), "what is sent counts, and not what the pod was given"
     assert "credentials are incomplete" in checked("s3://backups/x", KEY, "aws_access_key_id = x", "--s3-credentials=-")
     s3.objects["backups"][place.removeprefix("s3://backups/")] = content[:-1]
-    assert f"{place} is no whole snapshot" in checked("s3://backups/x")
+    assert f"{place} is truncated or corrupt" in checked("s3://backups/x")
     assert sorted(bed.folder.iterdir()) == before and len(s3.objects["backups"]) == 1
 
 

@@ -112,7 +112,7 @@ def test_a_damaged_transfer_never_passes(read):
         cases += [packed[:-1], packed[:len(packed) // 2], flipped(packed, len(packed) // 2)]
     for number, content in enumerate(cases):
         result, _ = read(content)
-        assert (result["code"], result["reason"]) == (1, "snapshot-incomplete") and "is no whole snapshot" in result["message"], (number, result)
+        assert (result["code"], result["reason"]) == (1, "snapshot-incomplete") and "is truncated or corrupt" in result["message"], (number, result)
 
 
 def test_a_corrupt_database_never_passes(read):
@@ -167,8 +167,9 @@ def test_phrases_that_installed_plugins_match(bed):
     file = bed.folder / "received.db"
     assert usher("receive", file, given=snapshot()) == (0, f"file:{file}\n", "")
     assert re.match(rf"file:{file} is whole: [0-9.]+ kB, ", usher("snapshot", file, "--check")[1])
-    code, out, error = usher("receive", file, given=snapshot()[:-1])
-    assert (code, out) == (1, "") and error.startswith("etcd-usher receive: ") and "is no whole snapshot" in error
+    for truncated in snapshot()[:-1], gzip.compress(snapshot())[:-1]:
+        code, out, error = usher("receive", file, given=truncated)
+        assert (code, out) == (1, "") and error.startswith("etcd-usher receive: ") and "is no whole snapshot" in error
 
 
 def test_reasons_of_a_location(bed, s3):

@@ -74,7 +74,6 @@ bool snapshot_reader_add(void *self, const void *piece, size_t bytes, struct ush
 }
 
 /* --- verification ------------------------------------------------------------------------------------------------- */
-/* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
 static bool verify_checksum(struct snapshot_reader *reader, struct usher_error *err)
 {
     if (snapshot_checksum_matches(&reader->sum)) {
@@ -82,7 +81,7 @@ static bool verify_checksum(struct snapshot_reader *reader, struct usher_error *
         reader->result.bytes = reader->sum.bytes;
         return true;
     }
-    usher_error_set(err, "%s is no whole snapshot (it is truncated or corrupt)", reader->name);
+    usher_error_set(err, "%s is truncated or corrupt", reader->name);
     usher_error_seen(
         err,
         "the last 32 of its %llu bytes are not a matching checksum, and it is not a complete copy of member/snap/db",

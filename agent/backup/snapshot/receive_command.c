@@ -53,7 +53,7 @@ static const char *find_data_dir(void)
     return data_dir == NULL || data_dir[0] == '\0' ? "/var/lib/etcd" : data_dir;
 }
 
-/* Installed kubectl plugins match the line "file:/...". */
+/* Installed kubectl plugins match the line "file:/...". After "is no whole snapshot", they send the file again. */
 static enum usher_exit receive(const struct arguments *arguments)
 {
     const struct store_limits limits = {.deadline = deadline_never(), .silence_ms = IDLE_TIMEOUT_MS};
@@ -73,6 +73,8 @@ static enum usher_exit receive(const struct arguments *arguments)
         is_done = store_print_result(stdout, location, &result, NULL, 0, &err);
     else if (is_done)
         puts(location);
+    else if (result.reason == REASON_STORE_INCOMPLETE && isatty(STDERR_FILENO) != 1)
+        usher_error_wrap(&err, "this is no whole snapshot");
     return command_end("receive", is_done ? USHER_EXIT_DONE : err.exit, &err);
 }
 

@@ -146,7 +146,7 @@ static void print_result(const struct admin_command *admin, const char *location
 
     snapshot_size_text(result->bytes, size);
     store_sum_text(result->sum, sum);
-    if (admin->settings->is_for_plugin)
+    if (admin->settings->is_for_plugin || admin->is_on_terminal)
         admin_print(admin, "%s: %s, SHA-256 %s%s", location, size, sum,
                     result->reason == REASON_STORE_VERIFIED ? "\nThe snapshot is intact." : "");
     else

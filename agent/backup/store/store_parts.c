@@ -25,11 +25,9 @@ bool store_refuse(struct usher_error *err, const char *what, const char *next)
     return usher_error_exit(err, USHER_EXIT_USAGE);
 }
 
-/* Installed kubectl plugins match "is no whole snapshot", and send the file again. */
 bool store_corrupt(const char *label, bool is_object, const char *format, const char *seen, struct usher_error *err)
 {
-    usher_error_set(err, "%s is %s", label,
-                    is_object ? "truncated or corrupt" : "no whole snapshot (it is truncated or corrupt)");
+    usher_error_set(err, "%s is truncated or corrupt", label);
     usher_error_seen(err, "%s data: %s", format, seen);
     return usher_error_next(err, "%s",
                             is_object ? "use a revision before it, or a later snapshot"

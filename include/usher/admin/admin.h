@@ -32,6 +32,8 @@ struct admin_command {
     bool skips_unresponsive;        /* the next poll does not wait for members that did not respond to the last one */
     size_t member_url_count;        /* client URLs from the last member list */
     char member_urls[ENDPOINTS_MAX][URL_BYTES];
+    const char *done_prefix; /* printed before the final message; NULL = none */
+    bool is_on_terminal;     /* no plugin reads the output, so it omits the phrases that they match */
     /* Prints a progress line, which has no newline. */
     void (*print)(void *self, const char *line);
     /* Prints to standard output after admin_redirect_progress(); NULL before. */
@@ -43,8 +45,7 @@ struct admin_command {
 
 /* The callbacks that implement an admin command. */
 struct admin_ops {
-    const char *done_prefix; /* printed before the final message; NULL = none */
-    bool resolves_members;   /* its arguments name members, which are resolved in the first member list */
+    bool resolves_members; /* its arguments name members, which are resolved in the first member list */
     /* Reads standard input before anything else does. False: end with err. NULL = nothing to read. */
     bool (*read_input)(const struct admin_command *admin, struct usher_error *err);
     /* Runs once on the first member list, before any change; may add targets. False: end with err. NULL = no check. */

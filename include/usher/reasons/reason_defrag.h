@@ -2,10 +2,9 @@
 #pragma once
 
 #define USHER_REASONS_DEFRAG(X)                                                                                        \
-    X(930, SHRINK_DONE, "shrink-done", "Orders",                                                                       \
-      "defragmentation is complete: the database files are no larger than they have to be", NO_REMEDY)                 \
+    X(930, SHRINK_DONE, "shrink-done", "Orders", "defragmentation is complete", NO_REMEDY)                             \
     X(931, SHRINK_DONE_ALARM, "shrink-done-alarm", "Orders",                                                           \
-      "the database files are small now, but a NOSPACE alarm still blocks writes", "run `etcdctl alarm disarm`")       \
+      "defragmentation is complete, but a NOSPACE alarm still blocks writes", "run `etcdctl alarm disarm`")            \
     X(932, SHRINK_CORRUPT, "shrink-corrupt", "Orders",                                                                 \
       "not defragmenting: a CORRUPT alarm is active, and the files are needed for diagnosis",                          \
       "run `etcd-usher verify`, replace the member that differs, then run `etcdctl alarm disarm` "                     \

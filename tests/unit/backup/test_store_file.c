@@ -92,7 +92,7 @@ static void an_incomplete_snapshot_is_not_fetched(void **state)
     scratch_write(copy, "old", 3);
     scratch_write(scratch_path("%s/x.db", (char *)*state), "a database without the 32 bytes that belong behind it", 53);
     assert_false(store_fetch(store, &limits, copy, &err));
-    assert_non_null(strstr(err.text, "/x.db is no whole snapshot"));
+    assert_non_null(strstr(err.text, "/x.db is truncated or corrupt"));
     scratch_write(scratch_path("%s/x.db", (char *)*state), "", 0);
     assert_false(store_fetch(store, &limits, copy, &err));
     assert_int_equal(scratch_mode(copy) & 0777, 0644);

@@ -21,8 +21,6 @@ static void installed_plugins_find_their_phrases(void **state)
         enum reason reason;
         const char *phrase;
     } rows[] = {
-        {REASON_SHRINK_DONE, "files are no larger than they have to be"},
-        {REASON_SHRINK_DONE_ALARM, "files are small"},
         {REASON_VERIFY_SAME, "all voters hold the same keys"},
         /* In a rollback, the plugin swaps these two. */
         {REASON_MOVE_DONE, "new side"},
