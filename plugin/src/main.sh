@@ -13,30 +13,38 @@ usage: kubectl usher COMMAND [FLAGS]
 Operates etcd clusters that run with etcd-usher, and migrates them between StatefulSets and
 Kubernetes clusters.
 
-commands:
+inspection commands:
   status           show all members and their health, also across Kubernetes clusters
   explain          explain a reason or an alert, and what to do about it
   report           write one archive with status, events and logs, for a bug report
   verify           check that all members hold the same data
-  snapshot         save, list and verify snapshots
+  version          print the version of the plugin, and of etcd-usher in each pod
+
+membership commands:
+  replace          replace a pod's member with a new one, on the same volume or a new one
+  remove-member    remove members that are dead or have no agent
+  approve          show why a pod waits for a permit (a one-time approval), and grant it
+
+setup and maintenance commands:
+  inject           add etcd-usher to the manifests of any etcd chart
   defrag           defragment the members one at a time
   grow             expand the volumes
   rotate-ca        replace the generated CA, in three phases
   change-password  replace the generated password of root or of an application
-  replace          replace a pod's member with a new one, on the same volume or a new one
-  remove-member    remove members that are dead or have no agent
-  archives         list or delete the old data that the agent has moved aside on the volumes
-  approve          show why a pod waits for a permit (a one-time approval), and grant it
+
+backup and recovery commands:
+  snapshot         save, list and verify snapshots
   changes          list the puts and deletes of each revision, to find a mistake
   undelete         bring back deleted keys, while the cluster runs
   restore          replace the cluster with a snapshot
   rescue           replace the cluster with its newest remaining volume, after permanent quorum loss
-  inject           add etcd-usher to the manifests of any etcd chart
+  archives         list or delete the old data that the agent has moved aside on the volumes
+
+migration commands:
   values           print Helm values for the target of a migration
   migrate          migrate etcd to another StatefulSet while clients keep writing (alias: move)
   names            publish DNS names for a migration; `migrate` does this automatically
   hosts            print hostAliases and CoreDNS entries for a migration
-  version          print the version of the plugin, and of etcd-usher in each pod
 
 examples:
   kubectl usher status -n prod
