@@ -207,6 +207,14 @@ static bool is_rolling(const json_t *status)
            strcmp(json_text_of(status, "currentRevision"), json_text_of(status, "updateRevision")) != 0;
 }
 
+/* Returns -1 unless the value is a non-negative int32, as in the API's schema. Callers add such counts. */
+static int64_t count_of(const json_t *value)
+{
+    int64_t count = json_integer_value(value);
+
+    return json_is_integer(value) && count >= 0 && count <= INT32_MAX ? count : -1;
+}
+
 void kube_stateful_set_from_json(const json_t *set, struct stateful_set_facts *out)
 {
     const json_t *metadata = json_object_get(set, "metadata"), *spec = json_object_get(set, "spec");
@@ -217,8 +225,7 @@ void kube_stateful_set_from_json(const json_t *set, struct stateful_set_facts *o
     struct stateful_set_facts facts = {.answer = API_FOUND};
 
     *out = (struct stateful_set_facts){.replicas = -1, .created = -1, .ready = -1};
-    if (!json_text_is(set, "kind", "StatefulSet") || !json_is_integer(replicas) || json_integer_value(replicas) < 0 ||
-        (start != NULL && (!json_is_integer(start) || json_integer_value(start) < 0)) ||
+    if (!json_text_is(set, "kind", "StatefulSet") || count_of(replicas) < 0 || (start != NULL && count_of(start) < 0) ||
         json_text_of(metadata, "uid")[0] == '\0' || !copy(facts.uid, sizeof facts.uid, json_text_of(metadata, "uid")) ||
         !copy(facts.name, sizeof facts.name, json_text_of(metadata, "name")))
         return;
@@ -226,10 +233,10 @@ void kube_stateful_set_from_json(const json_t *set, struct stateful_set_facts *o
     facts.is_deleted = json_object_get(metadata, "deletionTimestamp") != NULL;
     facts.start = json_integer_value(start);
     facts.replicas = json_integer_value(replicas);
-    facts.created = json_is_integer(created) ? json_integer_value(created) : -1;
+    facts.created = count_of(created);
     facts.is_ordered = json_text_is(spec, "podManagementPolicy", "OrderedReady");
     facts.is_rolling = is_rolling(json_object_get(set, "status"));
-    facts.ready = json_is_integer(ready) ? json_integer_value(ready) : ready == NULL && facts.created >= 0 ? 0 : -1;
+    facts.ready = ready == NULL && facts.created >= 0 ? 0 : count_of(ready);
     *out = facts;
 }
 

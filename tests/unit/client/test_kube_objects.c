@@ -206,6 +206,20 @@ static void stateful_sets_are_parsed(void **state)
         API_UNKNOWN);
 }
 
+#define SET(spec, status)                                                                                              \
+    "{\"kind\":\"StatefulSet\",\"metadata\":{\"uid\":\"s\"},\"spec\":{" spec "},\"status\":{" status "}}"
+
+static void a_count_outside_the_range_of_the_api_is_unknown(void **state)
+{
+    (void)state;
+    assert_int_equal(set(SET("\"replicas\":3,\"ordinals\":{\"start\":2147483647}", "")).start, INT32_MAX);
+    assert_int_equal(set(SET("\"replicas\":3,\"ordinals\":{\"start\":2147483648}", "")).answer, API_UNKNOWN);
+    assert_int_equal(set(SET("\"replicas\":2147483648", "")).answer, API_UNKNOWN);
+    assert_int_equal(set(SET("\"replicas\":3", "\"replicas\":2147483648")).created, -1);
+    assert_int_equal(set(SET("\"replicas\":3", "\"replicas\":-2")).created, -1);
+    assert_int_equal(set(SET("\"replicas\":3", "\"replicas\":3,\"readyReplicas\":-2")).ready, -1);
+}
+
 static bool record(const char *text, struct set_record *out)
 {
     json_t *object = parse(text);
@@ -330,6 +344,7 @@ int main(void)
         cmocka_unit_test(odd_deletion_fields_are_tolerated),
         cmocka_unit_test(an_invalid_pod_is_unknown),
         cmocka_unit_test(stateful_sets_are_parsed),
+        cmocka_unit_test(a_count_outside_the_range_of_the_api_is_unknown),
         cmocka_unit_test(set_records_are_parsed),
         cmocka_unit_test(a_record_survives_a_round_trip),
         cmocka_unit_test(etcd_flags_are_read_from_the_pod_spec),
