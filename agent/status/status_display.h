@@ -29,7 +29,7 @@ static inline json_int_t value_count(const json_t *object, const char *key)
 static inline double value_seconds(const json_t *object, const char *key)
 {
     const json_t *value = json_object_get(object, key);
-    return json_is_number(value) ? json_number_value(value) : -1;
+    return json_is_number(value) && json_number_value(value) >= 0 ? json_number_value(value) : -1;
 }
 
 enum tone { TONE_PLAIN = 0, TONE_GOOD, TONE_BAD, TONE_WARNING, TONE_STRONG, TONE_FAINT };

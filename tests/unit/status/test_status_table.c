@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "cluster_scene.h"
+#include "status/status_display.h"
 #include "usher/status/status_formats.h"
 
 enum { LONG_BYTES = 250 };
@@ -492,6 +493,17 @@ static void colour_is_used_if_the_terminal_has_it(void **state)
     assert_contains(scene_well(), &coloured, "\033[32mhealthy\033[0m\n");
 }
 
+/* Converting such a number to an integer is undefined. */
+static void a_negative_duration_is_unknown(void **state)
+{
+    json_t *ages = json_pack("{sf sf}", "negative", -1e300, "zero", 0.0);
+
+    (void)state;
+    assert_true(value_seconds(ages, "negative") == -1);
+    assert_true(value_seconds(ages, "zero") == 0);
+    json_decref(ages);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -509,6 +521,7 @@ int main(void)
         cmocka_unit_test(scheduled_snapshots_are_shown),
         cmocka_unit_test(missing_data_is_shown_as_unknown),
         cmocka_unit_test(odd_names_fit),
+        cmocka_unit_test(a_negative_duration_is_unknown),
         cmocka_unit_test(long_names_lose_their_middle),
         cmocka_unit_test(a_migration_shows_both_sites),
         cmocka_unit_test(network_partitions_are_shown),
