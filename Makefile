@@ -38,6 +38,10 @@ OPTIMIZE := -O1
 HARDENING := -fPIE
 FLAVOUR_FLAGS := -fsanitize=address,undefined,float-cast-overflow -fno-sanitize-recover=all -fno-omit-frame-pointer \
 	-Wno-format-truncation -Wno-restrict # the instrumentation causes false positives in gcc
+else ifeq ($(FLAVOUR),libfuzzer)
+OPTIMIZE := -O1
+HARDENING := -fPIE
+FLAVOUR_FLAGS := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 else ifeq ($(FLAVOUR),ubsan)
 HARDENING := -fPIE
 FLAVOUR_FLAGS := -fsanitize=undefined,float-cast-overflow -fno-sanitize-recover=all -fno-omit-frame-pointer
@@ -83,7 +87,7 @@ WIRE_SOURCES := $(sort $(wildcard tests/wire/*.c))
 MODEL_SOURCES := $(sort $(wildcard tests/model/*.c))
 SIM_SOURCES := $(sort $(wildcard tests/sim/*.c))
 STUB_SOURCES := $(sort $(wildcard tests/stubs/*.c))
-FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/*.c))
+FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/*.c tests/fuzz/targets/*.c))
 objects_of = $(patsubst %.c,$(BUILD)/%.o,$(1))
 tests_in = $(foreach source,$(1),$(if $(filter test_%,$(notdir $(source))),$(source)))
 programs_of = $(patsubst tests/%.c,$(BUILD)/%,$(call tests_in,$(1)))
@@ -92,7 +96,7 @@ UNIT_TESTS := $(call programs_of,$(UNIT_SOURCES))
 WIRE_TESTS := $(call programs_of,$(WIRE_SOURCES))
 TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCES) $(SIM_SOURCES) $(STUB_SOURCES) $(FUZZ_SOURCES) tests/tools/sample_metrics.c)
 
-.PHONY: help all plugin reference install uninstall deb packages deps tools cluster-tools image demo test check check-extended lint format unit model mutants sim wire fuzz fuzz-run launcher-test cluster cluster-full fault \
+.PHONY: help all plugin reference install uninstall deb packages deps tools cluster-tools image demo test check check-extended lint format unit model mutants sim wire fuzz fuzz-explore launcher-test cluster cluster-full fault \
 	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench race clean test-programs unit-programs c-tests print-flags \
 	print-test-flags print-test-programs can-build FORCE
 .DELETE_ON_ERROR:
@@ -199,9 +203,15 @@ $(BUILD)/model: $(call objects_of,$(MODEL_SOURCES)) $(LIBRARY)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
 
-$(BUILD)/fuzz: $(call objects_of,$(FUZZ_SOURCES)) $(LIBRARY)
+# The fuzz targets replace these functions, to supply a server's responses and to skip checksums.
+FUZZ_WRAPPED := http_batch_begin http_batch_add http_batch_run kube_get kube_call s3_call_begin s3_call_finish inflate crc32_z
+$(BUILD)/fuzz-replay: $(call objects_of,$(filter-out %/libfuzzer.c,$(FUZZ_SOURCES))) $(LIBRARY)
 	$(call say,LD,$@)
-	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(LIBRARIES) -o $@
+	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) $(FUZZ_WRAPPED:%=-Wl,--wrap=%) $(LIBRARIES) -o $@
+
+$(BUILD)/fuzzer: $(call objects_of,$(filter-out %/replay.c,$(FUZZ_SOURCES))) $(LIBRARY)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(ALL_CFLAGS) $^ $(ALL_LDFLAGS) -fsanitize=fuzzer $(FUZZ_WRAPPED:%=-Wl,--wrap=%) $(LIBRARIES) -o $@
 
 $(BUILD)/sim: $(call objects_of,$(SIM_SOURCES) $(STUB_SOURCES)) $(LIBRARY)
 	$(call say,LD,$@)
@@ -228,7 +238,7 @@ compile_commands.json: $(GENERATED)/etcd_calls.pb-c.h FORCE ## write the compila
 		agent/main.c $(call quoted,$(CC) $(ALL_CPPFLAGS) $(COMMIT_FLAG) $(ALL_CFLAGS)) \
 		'$(SOURCES)' $(call quoted,$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS)) \
 		'$(LAUNCHER_SOURCES)' $(call quoted,$(LAUNCHER_CC) $(LAUNCHER_CFLAGS)) \
-		'$(sort $(wildcard tests/*/*.c) $(UNIT_SOURCES))' $(call quoted,$(CC) $(ALL_CPPFLAGS) -I{dir} $(ALL_CFLAGS) $(TEST_FLAGS)) >$@
+		'$(sort $(wildcard tests/*/*.c) $(UNIT_SOURCES) $(FUZZ_SOURCES))' $(call quoted,$(CC) $(ALL_CPPFLAGS) -I{dir} $(ALL_CFLAGS) $(TEST_FLAGS)) >$@
 
 # --- installation ---
 # etcd.service and the sample /etc/etcd.env are installed in share/etcd-usher. In the unit directory, etcd.service would
@@ -364,11 +374,14 @@ mutants: test-programs ## mutation-test the fast tests; MUTANTS="SEED COUNT" sel
 	@COMPILE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS)' LINK='$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)' LIBRARIES='-lcmocka $(LIBRARIES)' \
 		$(PYTHON) -B tests/mutants/draw.py $(or $(MUTANTS),HEAD 20)
 
-fuzz: ## fuzz each parser under the sanitizers; FUZZ=N sets the mutations per file, FUZZ_SEED=N the seed
-	@$(MAKE) FLAVOUR=asan fuzz-run
+fuzz: ## replay the fuzz corpus under the sanitizers
+	@$(MAKE) FLAVOUR=asan build/asan/fuzz-replay
+	@build/asan/fuzz-replay
 
-fuzz-run: $(BUILD)/fuzz
-	@$(BUILD)/fuzz $(FUZZ)
+fuzz-explore: ## search for failing inputs with libFuzzer; FUZZ="SECONDS TARGET..." sets the time for each, and the targets
+	@tests/tools/deps build fuzz
+	@$(MAKE) FLAVOUR=libfuzzer CC=clang-19 build/libfuzzer/fuzzer
+	@tests/fuzz/explore $(FUZZ)
 
 launcher-test: all ## launcher tests
 	@$(PYTEST) tests/launcher

@@ -73,6 +73,35 @@ jobs:
       - run: make test-charts
       - run: make test-kube-all KUBE=tests/kube/test_guide_inject.py
 
+  fuzz:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: golang:1.26-bookworm
+      options: --init --cap-add SYS_PTRACE # for LeakSanitizer
+    env:
+      CORPUS_KEY: fuzz-corpus-${{ github.run_id }}-${{ github.run_attempt }} # a cache entry cannot be overwritten
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/cache/restore@v5
+        with:
+          path: build/fuzz/corpus
+          key: ${{ env.CORPUS_KEY }}
+          restore-keys: fuzz-corpus-
+      - run: make -j4 fuzz-explore FUZZ=600
+      - uses: actions/cache/save@v5
+        if: always()
+        with:
+          path: build/fuzz/corpus
+          key: ${{ env.CORPUS_KEY }}
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: fuzz-${{ github.run_attempt }}
+          path: build/fuzz
+
   images:
     uses: ./.github/workflows/images.yaml
 

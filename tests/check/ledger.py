@@ -13,7 +13,7 @@ from suites import TEST_FILES, Kind, without
 
 FOLDER = Path("build/check")
 # Variables that change what is built, or what a suite does.
-VARIABLES = ("USHER_", "PYTEST_ADDOPTS", "FLAVOUR", "CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "LINT", "FUZZ", "CHARTS", "ARM64", "ENGINE")
+VARIABLES = ("USHER_", "PYTEST_ADDOPTS", "FLAVOUR", "CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "LINT", "CHARTS", "ARM64", "ENGINE")
 
 
 def git(*arguments):

@@ -76,7 +76,7 @@ CHECK = {
     ],
     "analysis": [
         Suite("sim", Kind.COMPUTING, C_ONLY, "make sim SIM='1 1000'"),
-        Suite("fuzz", Kind.COMPUTING, C_ONLY, "make -j2 fuzz FUZZ=3000"),
+        Suite("fuzz", Kind.COMPUTING, C_ONLY, "make -j2 fuzz"),
         Suite("lint", Kind.COMPUTING, EVERYTHING, "make lint"),  # last, because it can use both cores when the other suites have ended
     ],
     **own_parts(*CLUSTER),

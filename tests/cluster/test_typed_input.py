@@ -93,7 +93,7 @@ def test_an_endpoint_without_a_scheme_uses_tls_if_a_certificate_is_given(bed):
 
 
 def test_explain_reads_facts_that_powershell_has_saved(tmp_path):
-    facts = ROOT / "tests/fuzz/corpus/facts/join-record.json"
+    facts = ROOT / "tests/fuzz/corpus/state/facts-join-record.json"
     (tmp_path / "facts").write_bytes(facts.read_text().encode("utf-16"))
     assert run("explain", tmp_path / "facts") == run("explain", "-", stdin=facts.read_text().encode("utf-16")) == (0, "")
 

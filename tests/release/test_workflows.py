@@ -9,7 +9,8 @@ from publishing import ROOT, run, tool
 WORKFLOWS = sorted(ROOT.glob(".github/workflows/*.yaml"))
 JOBS = {f"{path.stem}/{name}": job for path in WORKFLOWS for name, job in yaml.safe_load(path.read_text(encoding="utf-8"))["jobs"].items()}
 # The first major versions that declare Node 24. Hosted runners do not have Node 20.
-NODE_24 = {"actions/checkout": 5, "actions/upload-artifact": 6, "actions/download-artifact": 7, "actions/upload-pages-artifact": 5, "actions/deploy-pages": 5}
+NODE_24 = {"actions/checkout": 5, "actions/upload-artifact": 6, "actions/download-artifact": 7, "actions/upload-pages-artifact": 5, "actions/deploy-pages": 5,
+           "actions/cache/restore": 5, "actions/cache/save": 5}
 
 
 def test_the_workflows_pass_actionlint():

@@ -1,4 +1,4 @@
-/* The stored format of segments, and the parser of etcd's watch. The files in fuzz/corpus/segments pin both. */
+/* The stored format of segments, and the parser of etcd's watch. The files in fuzz/corpus/protobuf pin both. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -52,7 +52,7 @@ static struct byte_view read_sample(const char *name)
     static struct bounded_text text = {.max_bytes = 4096};
     char path[1024];
 
-    snprintf(path, sizeof path, "%s/fuzz/corpus/segments/%s.bin", USHER_TESTS_DIR, name);
+    snprintf(path, sizeof path, "%s/fuzz/corpus/protobuf/%s.bin", USHER_TESTS_DIR, name);
     bounded_text_reset(&text);
     assert_int_equal(text_file_read(path, 4096, &text, &err), TEXT_FILE_READ);
     return (struct byte_view){(const uint8_t *)text.data, text.length_bytes};
