@@ -44,6 +44,7 @@ usher:
   ghostAfter: ''
   janitorAfter: ''
   minVoters: null
+  restartHungAfter: ''
   defragAt: ''
   shrinkAt: ''
   logFormat: ''

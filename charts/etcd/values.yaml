@@ -102,10 +102,13 @@ usher:
   janitorAfter: ""
   # `janitorAfter` never reduces the cluster below this number of voters. Empty: 3
   minVoters: null
+  # How long etcd may be hung before the agent restarts it: at least 10s, or off. Quorum loss restarts nothing. Empty: 3m, unless you change
+  # `livenessProbe`
+  restartHungAfter: ""
   # Daily window in UTC for automatic defragmentation, such as 02:00-05:00, or off. With a window, a database that has reached its quota is
   # defragmented at any hour. Empty: the value of `shrinkAt`
   defragAt: ""
-  # Older name of `defragAt`. It applies only if `defragAt` is empty. Empty: off
+  # Deprecated: use `usher.defragAt`. It applies only if `defragAt` is empty. Empty: off
   shrinkAt: ""
   # text or json. Empty: json
   logFormat: ""
@@ -138,8 +141,8 @@ join:
   endpoints: []
   # With `join.endpoints`: the pods wait until `kubectl usher migrate` has run its checks, and the update strategy is OnDelete
   waitForMigration: false
-  # With `join.endpoints`: install with 0 replicas. Implies `scaledBy: kubectl`. Use `waitForMigration` instead: a rollback to this revision, or a
-  # GitOps sync, stops all members
+  # Deprecated: use `join.waitForMigration`. With `join.endpoints`: install with 0 replicas. Implies `scaledBy: kubectl`. A rollback to this
+  # revision, or a GitOps sync, stops all members
   deferStart: false
   # With `join.endpoints`: generate no password and no JWT key. The pods wait for your copies of that cluster's Secrets
   copiedSecrets: false
@@ -299,14 +302,14 @@ containerSecurityContext:
   capabilities: {drop: [ALL]}
   seccompProfile: {type: RuntimeDefault}
 livenessProbe:
-  # The agent restarts an etcd that has been hung for 60 s plus `periodSeconds` times `failureThreshold`. Quorum loss restarts nothing.
-  # etcd's container gets a probe only beside an older agent
+  # Deprecated: use `usher.restartHungAfter`. If that is empty, the agent restarts an etcd that has been hung for 60 s plus `periodSeconds` times
+  # `failureThreshold`. etcd's container gets a probe only beside an agent from before 0.2.0
   enabled: true
-  # See `enabled`
+  # Deprecated: see `enabled`
   periodSeconds: 10
-  # Timeout of that probe, in seconds
+  # Deprecated: the timeout of that probe, in seconds
   timeoutSeconds: 5
-  # See `enabled`
+  # Deprecated: see `enabled`
   failureThreshold: 12
 # Extra volumes for the pods
 extraVolumes: []

@@ -102,6 +102,7 @@ def test_an_upgrade_changes_the_pods_only_together_with_the_agent(release, value
     ("cf6b3d6", "snapshots.every=1h", "snapshots.changes=10s"),
     ("cf6b3d6", "usher.logLevel=debug", "usher.installBy=hook"),
     ("efef1dad", "snapshots.changes=10s", "snapshots.keepFor=30d"),
+    ("efef1dad", "snapshots.changes=10s", "usher.restartHungAfter=5m"),
 ])
 def test_a_value_that_the_running_agent_lacks_is_refused(release, commit, known, unknown):
     release.install("--set", BACKUPS, chart=release.chart_of(commit))
@@ -117,8 +118,13 @@ def test_a_value_that_the_running_agent_lacks_is_refused(release, commit, known,
 @pytest.mark.parametrize("values, expected", [
     ("livenessProbe.enabled=false", None),
     ("livenessProbe.periodSeconds=5,livenessProbe.failureThreshold=2", "70s"),
+    ("usher.restartHungAfter=10s", "10s"),
+    ("usher.restartHungAfter=1m30s,livenessProbe.enabled=false", "90s"),
+    ("usher.restartHungAfter=off", None),
+    ("usher.restartHungAfter=false", None),
+    ("usher.restartHungAfter=null", "180s"),
 ])
-def test_the_values_of_the_liveness_probe_configure_the_agent(values, expected):
+def test_the_values_that_limit_how_long_etcd_may_hang(values, expected):
     assert hung_limit(charts.pod_of(charts.objects("--set", values))) == (expected, False)
 
 

@@ -144,6 +144,8 @@ REFUSED = [
     ("tls.client.clientCertAuth=true", "tls.client.clientCertAuth needs tls.client.enabled"),
     ("auth.enabled=true", "auth.existingSecret or auth.generatePassword"),
     ("join.waitForMigration=true,join.endpoints={http://west:2379},replicaCount=0", "join.waitForMigration needs a replicaCount above 0"),
+    ("usher.restartHungAfter=9s", "a duration of at least 10s"),
+    ("usher.restartHungAfter=9.5s", "a duration of at least 10s"),
     ("join.deferStart=true,scaledBy=helm", "join.deferStart cannot be combined with scaledBy=helm"),
     ("join.user=root", "join.user needs join.passwordSecret"),
     ("join.tlsSecret=x", "join.endpoints is empty"),

@@ -55,6 +55,7 @@ agent:
       ghostAfter: 10m
       janitorAfter: 24h
       minVoters: 5
+      restartHungAfter: 5m
       defragAt: 02:00-05:00
       logFormat: text
       logLevel: debug

@@ -23,7 +23,7 @@ TASKS = {
                              "terminationGracePeriodSeconds", "podDisruptionBudget"),
     "Images": ("image", "imagePullSecrets", "usher.image", "usher.etcdVersion"),
     "Storage": ("persistence",),
-    "Compaction and defragmentation": ("autoCompaction", "quotaBackendBytes", "usher.defragAt", "usher.shrinkAt"),
+    "Compaction and defragmentation": ("autoCompaction", "quotaBackendBytes", "usher.defragAt"),
     "Backup and restore": ("snapshots", "restore", "restoreTest"),
     "Certificates": ("tls",),
     "Authentication": ("auth", "etcdctlEnv"),
@@ -34,11 +34,12 @@ TASKS = {
                              "serviceMesh"),
     "Migration and several sites": ("join", "advertise", "service.perPod", "hostAliases", "ordinals", "usher.leaderSide"),
     "Pod security and RBAC": ("platform", "podSecurityContext", "containerSecurityContext", "serviceAccount", "rbac"),
-    "Agent behavior": ("usher", "livenessProbe", "initialClusterToken"),
+    "Agent behavior": ("usher", "initialClusterToken"),
     "Names, labels and annotations": ("nameOverride", "fullnameOverride", "commonLabels", "commonAnnotations", "annotations", "podAnnotations",
                                       "podLabels"),
     "Extra flags, containers and objects": ("extraArgs", "extraEnv", "extraEnvFrom", "extraVolumes", "extraVolumeMounts", "extraInitContainers",
                                             "extraContainers", "extraObjects", "usher.extraEnv", "usher.extraVolumeMounts"),
+    "Deprecated values": ("usher.shrinkAt", "join.deferStart", "livenessProbe"),
 }
 
 

@@ -262,6 +262,9 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- $problems = append $problems (printf "%s is %q: expected a duration such as 30s, 5m or 24h" $name $value) }}
 {{- end }}
 {{- end }}
+{{- if not (regexMatch "^(|off|[1-9]([0-9]{4,}ms|[0-9]+s|[0-9]*[mh]))$" (include "etcd-usher.duration" $v.usher.restartHungAfter)) }}
+{{- $problems = append $problems (printf "usher.restartHungAfter is %q: expected off, or a duration of at least 10s, such as 3m" $v.usher.restartHungAfter) }}
+{{- end }}
 {{- if not (regexMatch "^(record|never|once:.+|)$" $v.usher.bootstrap) }}
 {{- $problems = append $problems (printf "usher.bootstrap is %q: expected record, never or once:NAME" $v.usher.bootstrap) }}
 {{- end }}

@@ -187,6 +187,7 @@ the cluster still has members on the source, and without `join` the NetworkPolic
     (list 2 "auth.users" (include "etcd.managesUsers" $root) "USHER_USERS_FILE")
     (list 2 "auth.jwt" (include "etcd.generatesJwtKey" $root) "jwt-key")
     (list 2 "tls.publishCa" $root.Values.tls.publishCa "USHER_USERS_FILE")
+    (list 3 "usher.restartHungAfter" (include "etcd-usher.duration" $root.Values.usher.restartHungAfter) "USHER_RESTART_HUNG_AFTER")
     (list 3 "snapshots.at" (not (has $s.snapshotAt (list "" "off"))) "USHER_SNAPSHOT_AT")
     (list 3 "snapshots.keepFor" (not (has $s.snapshotKeepFor (list "" "off"))) "USHER_SNAPSHOT_KEEP_FOR") }}
 {{- if and (lt $level (first .)) (index . 2) (not (contains (last .) $running)) }}{{ $unknown = append $unknown (index . 1) }}{{ end }}
