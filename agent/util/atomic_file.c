@@ -19,6 +19,7 @@
 /* Sync at intervals: flushing gigabytes at the end would stall the fsync of an etcd on the same disk. The interval
  * grows only while syncs are fast, so that a slow volume does not look like a hung one. */
 enum { SYNC_LEAST_BYTES = 1024 * 1024, SYNC_DOUBLINGS_MAX = 5, SYNC_FAST_MS = 1000 };
+enum { WRITEBACK_BYTES = 2 * 1024 * 1024 };
 
 /* Rejects a symbolic link whatever its target, because the link itself would be replaced: for example /dev/stdout in a
  * container that runs as root. */
@@ -126,6 +127,14 @@ bool atomic_file_has_space(const struct atomic_file *file, uint64_t bytes, struc
     return usher_error_next(err, "free up space on that file system, or choose another location");
 }
 
+/* Dirty pages count against the container's memory limit, and the disk can write while the caller produces more.
+ * This does not wait, so the next sync reports any error. */
+static void start_writeback(const struct atomic_file *file, size_t added_bytes)
+{
+    if (file->unsynced_bytes % WRITEBACK_BYTES < added_bytes)
+        (void)sync_file_range(file->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+}
+
 bool atomic_file_write(struct atomic_file *file, const void *data, size_t bytes, struct usher_error *err)
 {
     int64_t began_ms;
@@ -133,6 +142,7 @@ bool atomic_file_write(struct atomic_file *file, const void *data, size_t bytes,
     if (!text_file_write_all(file->fd, data, bytes))
         return usher_error_errno(err, errno, "cannot write %s", file->path);
     file->unsynced_bytes += bytes;
+    start_writeback(file, bytes);
     if (file->unsynced_bytes < (uint64_t)SYNC_LEAST_BYTES << file->sync_doublings)
         return true;
     file->unsynced_bytes = 0;

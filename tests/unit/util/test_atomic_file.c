@@ -26,6 +26,16 @@ int access(const char *path, int mode)
     return is_nfs && strcmp(path, "/proc/self/fd") == 0 ? -1 : faccessat(AT_FDCWD, path, mode, 0);
 }
 
+/* The size of the file when its writeback was last started. This sync_file_range() overrides libc's. */
+static off_t submitted_bytes;
+
+int sync_file_range(int fd, off_t offset, off_t count, unsigned flags)
+{
+    assert_true(offset == 0 && count == 0 && flags == SYNC_FILE_RANGE_WRITE);
+    submitted_bytes = lseek(fd, 0, SEEK_CUR);
+    return 0;
+}
+
 static void add(struct atomic_file *file, const char *text)
 {
     struct usher_error err = {0};
@@ -208,6 +218,21 @@ static void lack_of_space_is_detected_in_advance(void **state)
     atomic_file_close(&file);
 }
 
+static void few_pages_wait_for_their_writeback(void **state)
+{
+    static const char piece[100 * 1000];
+    struct atomic_file file;
+
+    submitted_bytes = 0;
+    assert_true(atomic_file_begin(&file, scratch_path("%s/backup.db", (char *)*state), NULL));
+    for (int i = 0; i < 160; i++) {
+        assert_true(atomic_file_write(&file, piece, sizeof piece, NULL));
+        if (file.unsynced_bytes > 3 * 1000 * 1000)
+            assert_in_range(lseek(file.fd, 0, SEEK_CUR) - submitted_bytes, 0, 3 * 1000 * 1000);
+    }
+    atomic_file_close(&file);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +243,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_killed_writers_file_on_nfs_is_deleted, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(exceeding_the_file_size_limit_is_an_error, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(special_files_and_bad_paths_are_refused, scratch_make, scratch_remove),
+        cmocka_unit_test_setup_teardown(few_pages_wait_for_their_writeback, scratch_make, scratch_remove),
         cmocka_unit_test_setup_teardown(lack_of_space_is_detected_in_advance, scratch_make, scratch_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
