@@ -92,3 +92,19 @@ def test_a_slow_upload_succeeds(bed, s3):  # noqa: F811
     wait_until(lambda: any(len(data) > 3 * 10**6 for name, data in list(s3.objects["backups"].items())
                            if name not in before), "the upload is complete", 4 * MINUTE, every=1)
     assert time.monotonic() - began > MINUTE and not log_of(pod, "schedule-failed")
+
+
+def test_the_store_may_take_a_minute_to_assemble_the_parts(bed, s3):  # noqa: F811
+    def assemble_slowly(handler):
+        time.sleep(MINUTE)
+        handler.post(*handler.check())
+    pod = bed.pod("etcd-0", leave="asked").start_and_wait()
+    pod.sidecar.kill()
+    for i in range(10):  # more than one part
+        call(pod.client, "/v3/kv/put", {"key": encode(f"k{i}"), "value": base64.b64encode(os.urandom(10**6)).decode()})
+    s3.faults.append(("POST .*uploadId=", assemble_slowly))
+    pod.env_extra |= {"USHER_SNAPSHOT_EVERY": "1h", "USHER_SNAPSHOT_TO": "s3://backups/etcd", "USHER_SNAPSHOT_COMPRESS": "true", **s3.env()}
+    pod.start_sidecar()
+    wait_until(lambda: not s3.faults, "all parts are uploaded")
+    wait_for_recovery(pod)
+    assert not log_of(pod, "schedule-failed")

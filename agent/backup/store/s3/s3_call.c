@@ -367,6 +367,12 @@ static void record_completions(CURLM *multi)
     }
 }
 
+/* CompleteMultipartUpload, which can take minutes for a large object. etcd's snapshot stream has ended by then. */
+static bool awaits_assembly(const struct s3_call *call)
+{
+    return call->request.stores_object && strcmp(call->request.method, "POST") == 0;
+}
+
 /* Returns false, and sets err, if the call must be aborted. The idle timeout is longer once the whole body has been
  * handed over: libcurl and the kernel must still flush their buffers, and the server may be assembling large parts. */
 static bool may_continue(struct s3_call *call)
@@ -376,6 +382,8 @@ static bool may_continue(struct s3_call *call)
 
     if (strcmp(call->request.method, "GET") != 0 && call->piece_bytes == 0)
         silence_ms *= RESPONSE_TIMEOUT_FACTOR;
+    if (awaits_assembly(call))
+        store_note_progress(call->limits); /* or the sidecar would end its job before this timeout */
     if (store_should_abort(call->limits, call->err)) {
         usher_error_seen(call->err, "it was waiting for %s, after %.1f MB", call->access->host, megabytes);
         call->has_local_error = true;
