@@ -6,7 +6,8 @@
 #include "usher/member/tasks/task.h"
 #include "usher/volume/data_health.h"
 
-enum { READ_EVERY_MS = 5000, READ_PAGES_MS = 10 * 1000 };
+enum { READ_EVERY_MS = 5000 };
+enum { READ_PAGES_MS = 5000 };     /* `rescue` and `restore` wait for a report until 8 s after LAST_DATA_AFTER_MS */
 enum { LISTENS_WITHIN_MS = 5000 }; /* etcd listens before it loads its data */
 
 struct last_data_memory {
@@ -27,6 +28,13 @@ static bool has_intact_database(struct last_data_memory *memory, const char *dat
     if (!memory->is_intact)
         memory->is_intact = data_pages_read(data_dir, deadline_in_ms(READ_PAGES_MS), &err) != DATA_DAMAGED;
     return memory->is_intact;
+}
+
+/* etcd serves nothing for minutes while it loads or defragments a large database. Reading the pages would slow that
+ * down and block the loop, and no volume is rescued while the other members have a quorum. */
+static bool is_busy_beside_quorum(const struct iteration *iteration)
+{
+    return iteration->own.port_accepts == TRI_YES && iteration_has_member_list(iteration);
 }
 
 /* Such an etcd may serve at another address, so our failed reads prove no outage. */
@@ -57,7 +65,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     if (!iteration_is_due(iteration, &memory->again_at_ms, READ_EVERY_MS))
         return;
     memory->data = (struct last_data){0};
-    if (!has_intact_database(memory, usher->settings->data_dir))
+    if (!is_busy_beside_quorum(iteration) && !has_intact_database(memory, usher->settings->data_dir))
         return;
     /* In this order, so that the member list is at least as new as the applied index. */
     data_read_facts(usher->settings->data_dir, &memory->database);
