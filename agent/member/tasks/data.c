@@ -17,6 +17,7 @@ struct data_memory {
     int64_t again_at_ms;
     enum data_health health; /* as read during this outage */
     bool was_read;
+    int64_t read_again_at_ms; /* after a read that timed out */
     struct usher_error damage;
     enum reason reported;
     char log_tail[EXIT_LOG_BYTES]; /* reported with `reported`: etcd may exit for another cause next time */
@@ -24,6 +25,7 @@ struct data_memory {
 
 /* The kubelet's first restarts take seconds. An etcd that replays a long WAL holds its lock, and is not down. */
 enum { DOWN_MS = 20 * 1000, POLL_AGAIN_MS = 5 * 1000, READ_MS = 10 * 1000, LOW_SPACE_BYTES = 64 * 1000 * 1000 };
+enum { READ_AGAIN_MS = 5 * 60 * 1000 }; /* the kubelet's longest restart back-off */
 
 /* etcd may have restarted since it responded. The start marker is then that of a process that has not served. */
 static void record_served(struct data_memory *memory, const struct iteration *iteration)
@@ -45,6 +47,7 @@ static bool is_down(struct data_memory *memory, const struct iteration *iteratio
         question_withdraw(iteration->usher);
     if (!should_run || iteration->own.answered) {
         memory->is_down = memory->was_read = false;
+        memory->read_again_at_ms = 0;
         memory->reported = REASON_UNKNOWN;
         return false;
     }
@@ -53,6 +56,26 @@ static bool is_down(struct data_memory *memory, const struct iteration *iteratio
         memory->again_at_ms = now_ms + DOWN_MS;
     }
     return now_ms >= memory->again_at_ms;
+}
+
+/* A read blocks the loop, and holds the lock that etcd needs to start. One that a large database outlasts would do so
+ * without a pause. */
+static void check_data(struct data_memory *memory, const struct iteration *iteration)
+{
+    const struct usher *usher = iteration->usher;
+    int64_t began_ms = iteration_now_ms(iteration);
+
+    if (memory->was_read || began_ms < memory->read_again_at_ms)
+        return;
+    memory->damage = (struct usher_error){0};
+    memory->health = usher->world->host.check_data(usher->settings->data_dir, usher->settings->wal_dir,
+                                                   deadline_in_ms(READ_MS), &memory->damage);
+    memory->was_read = memory->health != DATA_HEALTH_UNKNOWN;
+    if (memory->was_read || iteration_now_ms(iteration) - began_ms < READ_MS)
+        return;
+    memory->read_again_at_ms = began_ms + READ_AGAIN_MS;
+    log_warn("etcd is not running, and its data could not be verified within %d s; see etcd's log for the cause",
+             READ_MS / 1000);
 }
 
 /* Describes the damage. Otherwise quotes etcd's log, and adds low disk space, which etcd may not have mentioned. */
@@ -135,12 +158,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         question_withdraw(usher);
         return;
     }
-    if (!memory->was_read) {
-        memory->damage = (struct usher_error){0};
-        memory->health = usher->world->host.check_data(usher->settings->data_dir, usher->settings->wal_dir,
-                                                       deadline_in_ms(READ_MS), &memory->damage);
-        memory->was_read = memory->health != DATA_HEALTH_UNKNOWN;
-    }
+    check_data(memory, iteration);
     exit_log_read(usher->settings, log_tail);
     decision = damage_decide(&usher->facts, memory->health);
     /* No action is needed, but the log is worth reporting. */

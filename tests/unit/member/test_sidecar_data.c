@@ -22,12 +22,14 @@ static struct fake_world fake;
 static struct sidecar sidecar;
 static enum data_health health;
 static unsigned reads;
+static bool times_out;
 
 static enum data_health read_data(const char *data_dir, const char *wal_dir, struct deadline deadline,
                                   struct usher_error *err)
 {
     (void)wal_dir;
-    (void)deadline;
+    if (times_out)
+        fake.jumped_ms += deadline_left_ms(deadline) + 1;
     assert_string_equal(data_dir, fake.settings.data_dir);
     reads++;
     usher_error_set(err, "page 7");
@@ -48,6 +50,7 @@ static int set_up(void **state)
     sidecar.iteration.own = (struct own_etcd){.port_accepts = TRI_NO};
     health = DATA_DAMAGED;
     reads = 0;
+    times_out = false;
     return 0;
 }
 
@@ -92,6 +95,26 @@ static void intact_data_and_a_terminating_pod_cause_no_event(void **state)
     sidecar.iteration.is_stopping = true;
     run_seconds(60);
     assert_true(reads == 1 && fake.events == 0);
+}
+
+static void a_read_that_timed_out_is_repeated_only_after_minutes(void **state)
+{
+    (void)state;
+    health = DATA_HEALTH_UNKNOWN;
+    times_out = true;
+    run_seconds(240);
+    assert_true(reads == 1 && fake.events == 0);
+    health = DATA_DAMAGED;
+    run_seconds(120);
+    assert_true(reads == 2 && fake.events == 1);
+}
+
+static void a_read_that_failed_at_once_is_repeated_soon(void **state)
+{
+    (void)state;
+    health = DATA_HEALTH_UNKNOWN;
+    run_seconds(28);
+    assert_int_equal(reads, 2);
 }
 
 static void write_plan_file(const char *name, const char *text)
@@ -229,6 +252,8 @@ int main(void)
         TEST(each_outage_is_checked_separately),
         TEST(intact_data_and_a_terminating_pod_cause_no_event),
         TEST(a_response_does_not_count_for_an_etcd_that_started_since),
+        TEST(a_read_that_timed_out_is_repeated_only_after_minutes),
+        TEST(a_read_that_failed_at_once_is_repeated_soon),
         TEST(the_last_log_line_is_reported),
         TEST(a_key_in_the_last_line_of_etcd_is_not_quoted),
         TEST(only_a_fatal_error_explains_an_exit_of_unknown_status),
