@@ -373,6 +373,27 @@ static void disk_growth_is_no_progress_once_etcd_has_responded(void **state)
     assert_true(promote_decide(&progress, &facts).is_stalled);
 }
 
+static void loading_a_large_snapshot_is_no_stall(void **state)
+{
+    struct promote_progress progress = {0};
+    struct promote_facts facts = good();
+
+    (void)state;
+    facts.own_answers = false;
+    facts.disk_bytes = INT64_C(9000000000);
+    (void)promote_decide(&progress, &facts);
+    facts.now_ms += 329999;
+    assert_false(promote_decide(&progress, &facts).is_stalled);
+    facts.now_ms += 1;
+    assert_true(promote_decide(&progress, &facts).is_stalled);
+
+    facts.own_answers = true; /* it has loaded the snapshot */
+    assert_false(promote_decide(&progress, &facts).is_stalled);
+    facts.own_answers = false;
+    facts.now_ms += PROMOTE_STALLED_AFTER_MS;
+    assert_true(promote_decide(&progress, &facts).is_stalled);
+}
+
 /* In a new cluster, the leader's database is no larger than an empty one. */
 static void the_database_that_etcd_creates_is_not_received_data(void **state)
 {
@@ -395,6 +416,7 @@ int main(void)
         cmocka_unit_test(progress_is_reported),
         cmocka_unit_test(failing_polls_count_as_a_stall),
         cmocka_unit_test(a_learner_that_never_responded_is_not_measured),
+        cmocka_unit_test(loading_a_large_snapshot_is_no_stall),
         cmocka_unit_test(disk_growth_counts_as_progress),
         cmocka_unit_test(a_learner_without_traffic_stalls),
         cmocka_unit_test(a_voter_does_not_stall),

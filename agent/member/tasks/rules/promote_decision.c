@@ -96,6 +96,12 @@ static void add_estimates_by_bytes(struct promote_decision *decision, const stru
         decision->eta_ms = (int64_t)((double)decision->bytes_to_go / (double)grown * (double)took_ms);
 }
 
+/* Before it first responds, etcd syncs the snapshot and reads it twice, while nothing grows on its disk. */
+static int64_t loading_ms(const struct promote_progress *progress)
+{
+    return progress->has_start ? 0 : progress->most_disk_bytes / PROMOTE_LOAD_BYTES_PER_S * 1000;
+}
+
 /* Reports the last observed values. There is no ETA unless this poll succeeded. */
 static void add_estimates(struct promote_decision *decision, const struct promote_progress *progress,
                           const struct promote_facts *facts)
@@ -105,7 +111,7 @@ static void add_estimates(struct promote_decision *decision, const struct promot
     int64_t took_ms = facts->now_ms - progress->start_at_ms;
 
     decision->idle_ms = facts->now_ms - progress->last_progress_at_ms;
-    decision->is_stalled = decision->idle_ms >= PROMOTE_STALLED_AFTER_MS;
+    decision->is_stalled = decision->idle_ms >= PROMOTE_STALLED_AFTER_MS + loading_ms(progress);
     if (!progress->has_start) {
         add_estimates_by_bytes(decision, progress, facts);
         return;

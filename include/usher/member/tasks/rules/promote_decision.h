@@ -26,6 +26,7 @@ enum {
     PROMOTE_NEAR_ENTRIES = 5000,        /* "nearly in sync": at most this many entries behind */
     /* An operator's patience. A stall is only reported, with its duration, and changes no decision. */
     PROMOTE_STALLED_AFTER_MS = 30 * 1000,
+    PROMOTE_LOAD_BYTES_PER_S = 30 * 1000 * 1000, /* three passes over a snapshot, on a disk of 100 MB/s */
 };
 
 struct promote_facts {
