@@ -29,7 +29,7 @@ static enum data_health read_data(const char *data_dir, const char *wal_dir, str
 {
     (void)wal_dir;
     if (times_out)
-        fake.jumped_ms += deadline_left_ms(deadline) + 1;
+        fake.jumped_ms += 2 * deadline_left_ms(deadline);
     assert_string_equal(data_dir, fake.settings.data_dir);
     reads++;
     usher_error_set(err, "page 7");
