@@ -289,7 +289,7 @@ static const struct metric metrics[] = {
     {"learner_idle_seconds", "learner.seconds_without_progress", write_optional,
      "Seconds since the local learner last made progress. 0 if it is not a learner."},
     {"learner_stalled", "learner.is_stalled", write_optional,
-     "1 if the local member is a learner that has made no progress for 30 seconds, otherwise 0."},
+     "1 if the local member is a learner that has made no progress for at least 30 seconds, otherwise 0."},
     {"other_learner_seconds", "other_learner", write_other_learner,
      "Seconds since this agent first saw another member as a learner, which can block further joins. Absent if there"
      " is none. Labels: member (its ID in hex), started (true once its etcd has started, otherwise false)."},
