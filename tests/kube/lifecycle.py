@@ -88,11 +88,15 @@ class User(contextlib.ExitStack):
         self.application.pause_s = 0.2  # each check reads all writes from all members
         self.cluster = self.application.next_write().cluster
 
-    def restart_application(self):
-        """It loads its Secret again. The checks log in as root."""
+    def load_credentials(self):
+        """The checks log in as root."""
         client.TLS[:] = [trusting(self.secret("user-shop", "ca.crt"))]
         client.ROOT_PASSWORD[:] = [self.secret("auth", "password")]
         client.HEADERS_OF.clear()
+
+    def restart_application(self):
+        """It loads its Secret again."""
+        self.load_credentials()
         self.application.password = self.secret("user-shop", "ETCDCTL_PASSWORD")
         self.application.switch_to(self.release.addresses_now())
 
