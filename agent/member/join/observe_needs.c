@@ -21,6 +21,13 @@ static void observe_stateful_set(struct usher *usher)
     facts->set_was_ready |= facts->set.answer == API_FOUND && facts->set.ready > 0;
 }
 
+static void observe_before_voter_add(struct usher *usher)
+{
+    if (usher->facts.has_api)
+        observe_stateful_set(usher);
+    observe_sync(usher);
+}
+
 static void observe_local_list(struct usher *usher)
 {
     const struct world *world = usher->world;
@@ -120,7 +127,7 @@ static void read_fact(struct usher *usher, const struct join_need *need)
         if (!ignores_proxy(usher->settings))
             observe_proxy(usher);
         break;
-    case JOIN_FACT_SYNC: observe_sync(usher); break;
+    case JOIN_FACT_SYNC: observe_before_voter_add(usher); break;
     case JOIN_FACT_NONE:
     case JOIN_FACT_COUNT: break;
     }

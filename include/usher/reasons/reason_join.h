@@ -8,6 +8,9 @@
     X(141, ADD_LEARNER, "add-learner", "J10", "this pod is not in the member list: adding it as a learner", NO_REMEDY) \
     X(169, ADD_VOTER, "add-voter", "J10",                                                                              \
       "this pod is not in the member list: adding it as a voter, because etcd 3.3 has no learners", NO_REMEDY)         \
+    X(1701, LOWER_ORDINAL_FIRST, "lower-ordinal-first", "J10",                                                         \
+      "waiting for the pods with lower ordinals to join, because etcd 3.3 has no learners",                            \
+      NO_ACTION("nothing while those pods are joining. Otherwise check the first pod that is not ready"))              \
     X(172, SINGLE_MEMBER_TOO_OLD, "single-member-too-old", "J10",                                                      \
       "the only member runs etcd 3.3 or older: a failed join would cost the quorum permanently",                       \
       "take a snapshot of that member and upgrade it in place to 3.4, one minor version at a time. This pod then "     \

@@ -108,6 +108,40 @@ static void two_are_in_sync(struct bench *b) { set_voters_in_sync(b, 2); }
 static void single_member(struct bench *b) { set_voters_in_sync(b, 1), b->view.list.count = 1; }
 static void two_members(struct bench *b) { set_voters_in_sync(b, 2), b->view.list.count = 2; }
 
+/* This pod is etcd-6 of a StatefulSet that starts at 4. The record assigns the first two members to its other pods. */
+static void third_pod(struct bench *b)
+{
+    three_are_in_sync(b);
+    bench_recorded(b);
+    bench_set(b->facts.settings.slot_name, NAME_BYTES, "etcd-6");
+    b->facts.has_api = true;
+    b->facts.set = (struct stateful_set_facts){.answer = API_FOUND, .start = 4, .replicas = 3};
+    b->record.slot_count = 2;
+    for (unsigned i = 0; i < 2; i++) {
+        snprintf(b->record.slots[i].name, NAME_BYTES, "etcd-%u", 4 + i);
+        snprintf(b->view.list.members[i].name, NAME_BYTES, "etcd-%u", 4 + i);
+        b->record.slots[i].id = b->view.list.members[i].id;
+    }
+}
+static void first_is_missing(struct bench *b) { third_pod(b), b->record.slots[0].id.value = 0xdead; }
+static void second_is_missing(struct bench *b) { third_pod(b), b->record.slot_count = 1; }
+static void second_is_unstarted(struct bench *b)
+{
+    third_pod(b);
+    b->view.list.members[1].name[0] = '\0';
+    b->view.list.members[1].client_urls.count = 0;
+}
+static void second_has_our_domain(struct bench *b)
+{
+    second_is_missing(b);
+    bench_set(b->facts.settings.peer_urls.url[0], URL_BYTES, "http://etcd-6.peers:2380");
+    bench_set(b->view.list.members[1].peer_urls.url[0], URL_BYTES, "http://etcd-5.peers:2380");
+}
+static void only_names_are_known(struct bench *b) { second_is_missing(b), b->facts.settings.has_set_record = false; }
+static void set_is_unread(struct bench *b) { third_pod(b), b->facts.set.answer = API_UNKNOWN; }
+static void pod_has_no_set(struct bench *b) { second_is_missing(b), b->facts.set.answer = API_NOT_FOUND; }
+static void runs_on_a_machine(struct bench *b) { second_is_missing(b), b->facts.has_api = false; }
+
 static void removed_just_now(struct bench *b) { b->facts.since_our_removal_ms = 0; }
 static void removed_long_enough_ago(struct bench *b) { b->facts.since_our_removal_ms = 1100; }
 static void first_name_is_unknown(struct bench *b) { b->facts.reachability.members[0][0] = REACH_NO_NAME; }
@@ -156,6 +190,15 @@ static const struct row rows[] = {
     {"etcd 3.3 adds a voter", members_of_3_3, REASON_ADD_VOTER, 0},
     {"three voters in sync are a quorum of four", three_are_in_sync, REASON_ADD_VOTER, 0},
     {"two voters in sync are not a quorum of four", two_are_in_sync, REASON_VOTER_AWAY, 0},
+    {"the lower ordinals have joined", third_pod, REASON_ADD_VOTER, 0},
+    {"the first ordinal's member was removed", first_is_missing, REASON_LOWER_ORDINAL_FIRST, 0},
+    {"only another site has the previous pod's name", second_is_missing, REASON_LOWER_ORDINAL_FIRST, 0},
+    {"the previous ordinal has not started", second_is_unstarted, REASON_LOWER_ORDINAL_FIRST, 0},
+    {"the previous ordinal is known by its URL", second_has_our_domain, REASON_ADD_VOTER, 0},
+    {"without a set record, names identify the pods", only_names_are_known, REASON_ADD_VOTER, 0},
+    {"the first ordinal is unknown", set_is_unread, REASON_LOWER_ORDINAL_FIRST, 0},
+    {"a pod without a StatefulSet has no ordinal", pod_has_no_set, REASON_ADD_VOTER, 0},
+    {"a machine has no ordinal", runs_on_a_machine, REASON_ADD_VOTER, 0},
     {"a single member of 3.3", single_member, REASON_SINGLE_MEMBER_TOO_OLD, 0},
     {"two members of 3.3 can remove a third again", two_members, REASON_ADD_VOTER, 0},
     {"this agent removed a member 100 ms ago", our_own_removal, REASON_REMOVAL_SPACING, 0},

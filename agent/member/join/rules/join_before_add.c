@@ -146,6 +146,46 @@ static bool too_few_are_in_sync(const struct join_facts *facts, struct join_deci
            wait_for(facts, NULL, REASON_VOTER_AWAY, JOIN_AGAIN_SOON_MS, out);
 }
 
+/* The source of a migration may use the same names, so a member's name counts only without a set record. */
+static int64_t ordinal_of(const struct join_facts *facts, const struct stateful_set_facts *set,
+                          const struct member *member)
+{
+    const struct record_slot *slot = set_record_find(facts->record, member->id);
+
+    if (!facts->settings.has_set_record)
+        return stateful_set_ordinal(set->name, member->name);
+    return slot != NULL ? stateful_set_ordinal(set->name, slot->name) : -1;
+}
+
+static bool has_joined(const struct join_facts *facts, const struct stateful_set_facts *set, int64_t ordinal)
+{
+    const struct member_owners owners = {.set = set, .peer_urls = &facts->settings.peer_urls};
+
+    for (size_t i = 0; i < facts->view->list.count; i++) {
+        const struct member *member = &facts->view->list.members[i];
+        bool is_of_pod =
+            ordinal_of(facts, set, member) == ordinal || member_owner_ordinal_by_name(&owners, member) == ordinal;
+        if (is_of_pod && member_is_started(member))
+            return true;
+    }
+    return false;
+}
+
+/* etcd checks an add before it proposes it, so it accepts simultaneous ones. Those voters can cost the quorum, and
+ * their etcds wait for each other's version forever. The learner limit prevents both in later releases. */
+static bool a_lower_ordinal_is_missing(const struct join_facts *facts, struct join_decision *out)
+{
+    const struct stateful_set_facts set = stateful_set_named(facts->settings.slot_name);
+    int64_t ours = stateful_set_ordinal(set.name, facts->settings.slot_name);
+
+    if (!facts->sync_is_asked || !facts->has_api || facts->set.answer == API_NOT_FOUND)
+        return false;
+    for (int64_t ordinal = facts->set.answer == API_FOUND ? facts->set.start : 0; ordinal < ours; ordinal++)
+        if (!has_joined(facts, &set, ordinal))
+            return wait_for(facts, NULL, REASON_LOWER_ORDINAL_FIRST, JOIN_AGAIN_MS, out);
+    return false;
+}
+
 static bool any_reach_is(const enum reach *results, size_t count, enum reach reach)
 {
     for (size_t i = 0; i < count; i++)
@@ -257,6 +297,7 @@ bool join_object_to_add(const struct join_facts *facts, struct join_decision *ou
         quota_is_too_small,           we_removed_just_now, learner_limit_is_reached, own_url_is_unknown,
         join_own_url_is_held,         a_name_is_unknown,   a_member_has_moved,       names_are_unclear,
         members_have_v2_keys,         join_object_to_etcd, a_proxy_applies,          too_few_are_in_sync,
+        a_lower_ordinal_is_missing,
     };
 
     for (size_t i = 0; i < sizeof objections / sizeof objections[0]; i++)

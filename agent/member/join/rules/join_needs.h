@@ -32,7 +32,7 @@ enum join_fact {
     JOIN_FACT_V2_KEYS,              /* has_v2_keys */
     JOIN_FACT_TRIAL,                /* etcd_starts, etcd_is_tried */
     JOIN_FACT_PROXY,                /* proxied; the launcher has reported its variables before its trial */
-    JOIN_FACT_SYNC,                 /* voters_in_sync */
+    JOIN_FACT_SYNC,                 /* voters_in_sync, and `set` for its first ordinal */
     JOIN_FACT_COUNT,
 };
 
