@@ -1,5 +1,5 @@
 # `kubectl usher version`
-plugin_version=0.2.0 client_only=''
+plugin_version=0.3.0 client_only=''
 
 version_help() {
     cat <<TEXT
