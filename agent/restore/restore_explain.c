@@ -351,6 +351,18 @@ static void explain_partial_listing(struct message *out)
                       "newer writes, add --allow-older");
 }
 
+static void explain_recovery(struct message *out, struct cluster_id recovery)
+{
+    message_set(out, "%s", reason_sentence(REASON_RESTORE_OLDER));
+    message_seen(out,
+                 "cluster %" PRIx64 " was restored from this one, for a recovery or a rehearsal, and has later backups",
+                 recovery.value);
+    message_next(out,
+                 "to keep its writes, restore the backup location with --from-cluster=%" PRIx64
+                 " --allow-older. If it was a rehearsal, run the same command with --allow-older",
+                 recovery.value);
+}
+
 static bool is_at_another_site(const struct restore_facts *facts, size_t index)
 {
     return !facts->members.of[index].is_ours;
@@ -427,6 +439,11 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
     }
     if (reason == REASON_RESTORE_OLDER && run->facts.has_partial_listing && restore_newer_source(&run->facts) == NULL) {
         explain_partial_listing(out);
+        return;
+    }
+    if (reason == REASON_RESTORE_OLDER && cluster_id_is_known(run->facts.recovery) &&
+        restore_newer_source(&run->facts) == NULL) {
+        explain_recovery(out, run->facts.recovery);
         return;
     }
     message_set(out, "%s",

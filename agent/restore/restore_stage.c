@@ -145,20 +145,29 @@ static void note_unlisted(struct restore_run *run, const char *location, bool ha
     run->facts.has_partial_listing |= has_responded;
 }
 
-/* A recovery and a rehearsal look the same, and a rescue must not depend on the backup location. */
-static void warn_of_successor(const struct restore_run *run, const struct store_entry *entries, size_t count)
+/* A cluster that was restored from a renamed file has no marker. Its backups are enough for the warning of a rescue. */
+static struct cluster_id find_recovery(const struct restore_run *run, const struct store *store,
+                                       const struct store_entry *latest)
 {
-    const struct set_record *record = &run->admin->usher.record;
-    const struct store_entry *latest = count > 0 ? &entries[count - 1] : NULL;
+    struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
 
-    if (run->facts.mode == RESTORE_FROM_VOLUME && latest != NULL && !latest->is_copy &&
-        cluster_id_differs(latest->name.cluster, restore_target_cluster(record)) &&
-        !set_record_replaced(record, latest->name.cluster))
+    if (run->facts.mode == RESTORE_FROM_VOLUME && !latest->is_copy && cluster_id_differs(latest->name.cluster, ours))
+        return latest->name.cluster;
+    return store_possible_recovery(store, ours);
+}
+
+/* A recovery and a rehearsal look the same, and a rescue must not depend on the backup location. */
+static void note_recovery(struct restore_run *run, struct cluster_id recovery, const char *location)
+{
+    if (!cluster_id_is_known(recovery) || set_record_replaced(&run->admin->usher.record, recovery))
+        return;
+    run->facts.recovery = recovery;
+    if (run->facts.mode == RESTORE_FROM_VOLUME)
         admin_print(
             run->admin,
-            "warning: the latest backup is of another cluster: %s. If that has recovered this one, this volume "
+            "warning: another cluster has later backups in %s. If that has recovered this one, this volume "
             "lacks its writes. To keep them, restore that location with --from-cluster=%llx --allow-older instead",
-            latest->location, (unsigned long long)latest->name.cluster.value);
+            location, (unsigned long long)recovery.value);
 }
 
 /* Keeps our cluster's newest snapshot, and the one with the highest revision, which the new cluster must exceed.
@@ -189,7 +198,8 @@ static bool list_location(struct restore_run *run, struct store *store, const ch
         if (!entries[i].is_copy && (highest == NULL || entries[i].name.revision >= highest->name.revision))
             highest = &entries[i];
     }
-    warn_of_successor(run, entries, count);
+    if (count > 0)
+        note_recovery(run, find_recovery(run, store, &entries[count - 1]), location);
     add_backup(run, newest);
     add_backup(run, highest);
     add_changes(run, &timeline, location);
@@ -208,6 +218,7 @@ void restore_list_backups(struct restore_run *run)
     run->backup_count = 0;
     run->has_listed = true;
     run->facts.has_partial_listing = false;
+    run->facts.recovery = (struct cluster_id){0};
     /* A listing has only the lower bound in a snapshot's name. A volume reports its revision itself. */
     if (run->history.base_revision > run->history.revision && !run->facts.chosen.is_volume && !run->is_from_cluster)
         add_source(run,

@@ -270,10 +270,17 @@ def test_a_cluster_without_snapshots_links_its_neighbours_also_for_an_older_agen
 
 
 @pytest.mark.one_version
-def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, deploy):
+@pytest.mark.parametrize("has_run_again", [False, True])
+def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, deploy, has_run_again):
     lost = start_production(bed, deploy)
+    snapshot = snapshots_of(lost.folder, lost.pods[0])[-1]
     lost.lose_nodes(*lost.pods)
     site = start_from_backup(bed, deploy, lost, "recovered")
+    if has_run_again:
+        lost.return_nodes(*lost.pods)
+        next_second()
+        assert lost.wait_ready().exec(lost.pods[0], "snapshot", lost.location).returncode == 0
+        lost.lose_nodes(*lost.pods)
     write_and_save(lost, site, "after-the-recovery")
     recovery = Cluster.of(site.pods[0]).id
     site.scale_to_zero()
@@ -281,8 +288,8 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
     wait_until(lambda: lost.pods[0].probe("/status?own")[1], "the agent responds")
     checked = lost.exec(lost.pods[0], "snapshot", lost.location, "--check", "--output=json")
     assert checked.returncode == 0 and recovery not in json.loads(checked.stdout)["place"]
-    for flags in [], ["--to-time", f"{next_second():%FT%TZ}"]:
-        refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes", *flags)
+    for source in [lost.location], [lost.location, "--to-time", f"{next_second():%FT%TZ}"], [f"file:{snapshot}"]:
+        refused = lost.kubectl.usher("restore", "--yes", "--from", *source)
         assert refused.code == 3 and "for a recovery" in refused.output and recovery in refused.output, refused.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--allow-older", "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(lost.pods[0].client)

@@ -78,12 +78,13 @@ static bool confirm_own(struct backup *backup, struct usher_error *err)
     struct store *store = backup->request.store;
     int64_t until_s = backup_has_target(backup) ? backup->request.target.time_ms / 1000 : INT64_MAX;
 
-    if (!backup->request.may_be_given_up || !lineage_may_omit_recovery(store->choice.head, &store->reader, until_s))
+    if (!backup->request.may_be_given_up ||
+        !lineage_may_omit_recovery(store->lineage, store->choice.head, &store->reader, until_s))
         return true;
     store_ask_for_cluster(store, (struct cluster_id){0}, err);
     return usher_error_seen(err,
-                            "; this cluster, %" PRIx64
-                            ", has saved nothing since another was restored from it, for a recovery or a rehearsal",
+                            "; another cluster was restored from this one, %" PRIx64
+                            ", for a recovery or a rehearsal, and has later backups",
                             store->reader.own.value);
 }
 

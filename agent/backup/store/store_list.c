@@ -166,3 +166,8 @@ bool store_list(struct store *store, const struct store_limits *limits, struct s
     *out_count = all.count;
     return true;
 }
+
+struct cluster_id store_possible_recovery(const struct store *store, struct cluster_id cluster)
+{
+    return lineage_possible_recovery(store->lineage, cluster);
+}

@@ -42,6 +42,14 @@ static bool ignores_unknown_data(const struct restore_facts *facts)
     return accepts_older_source(facts) && facts->mode != RESTORE_FROM_VOLUME;
 }
 
+/* The status advises a snapshot's full name, so that name is no decision against a recovery. For a whole location,
+ * the fetch asks for --from-cluster. */
+static bool omits_recovery(const struct restore_facts *facts)
+{
+    return facts->mode == RESTORE_FROM_SNAPSHOT && facts->folder == NULL && cluster_id_is_known(facts->recovery) &&
+           !cluster_id_equals(facts->chosen.cluster, facts->recovery);
+}
+
 static bool responds(const struct member_facts *member) { return member->presence >= PRESENCE_ETCD_ONLY; }
 
 /* --- an earlier request ------------------------------------------------------------------------------------------- */
@@ -435,7 +443,7 @@ static struct restore_decision check_members(const struct restore_facts *facts, 
     if ((name = find(facts, restore_member_is_unread)) != NULL || may_overlook_a_volume(facts))
         return step(STEP_REFUSE, REASON_RESCUE_UNREAD, name);
     if (facts->mode != RESTORE_BY_JOINING && !accepts_older_source(facts) &&
-        (find_newer(facts, chosen) != NULL || facts->has_partial_listing))
+        (find_newer(facts, chosen) != NULL || facts->has_partial_listing || omits_recovery(facts)))
         return refuse(REASON_RESTORE_OLDER);
     if ((name = find(facts, has_old_agent)) != NULL)
         return step(STEP_REFUSE, REASON_RESTORE_OLD_AGENT, name);

@@ -57,11 +57,12 @@ struct restore_facts {
     bool is_request_recent;       /* it was made within the last hour, by the clocks of its pod and this one */
     struct restore_source chosen; /* its name is set before it is staged, its revision afterwards */
 
-    uint64_t live_revision;   /* of the recorded cluster, if it has a quorum and reports it; else 0 */
-    bool is_wait_over;        /* agents that have not reported their volume by now will not */
-    bool is_node_wait_over;   /* Kubernetes has had the time to notice a node that is down */
-    uint64_t highest_backup;  /* of the segments and the rewound revisions that were seen, of any cluster; 0 = none */
-    bool has_partial_listing; /* a backup location responded, but its newest revision is unknown */
+    uint64_t live_revision;     /* of the recorded cluster, if it has a quorum and reports it; else 0 */
+    bool is_wait_over;          /* agents that have not reported their volume by now will not */
+    bool is_node_wait_over;     /* Kubernetes has had the time to notice a node that is down */
+    uint64_t highest_backup;    /* of the segments and the rewound revisions that were seen, of any cluster; 0 = none */
+    bool has_partial_listing;   /* a backup location responded, but its newest revision is unknown */
+    struct cluster_id recovery; /* restored from this cluster, and has later backups; 0 = none */
     struct rescue_facts volumes;
     struct restore_members members;
     struct restore_sources sources;

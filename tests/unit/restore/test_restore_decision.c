@@ -132,6 +132,7 @@ static void unstaged(void) { facts.is_staged = false; }
 static void still_waiting(void) { facts.is_wait_over = false; }
 static void allow_older(void) { facts.allows_older = true; }
 static void partial_listing(void) { facts.has_partial_listing = true; }
+static void recovered(void) { facts.recovery.value = 0x4ec0; }
 static void again(void) { facts.is_again = true; }
 static void folder(void) { facts.folder = "s3://backups/west"; }
 static void similar_folder(void) { facts.folder = "s3://backups/we"; }
@@ -313,6 +314,9 @@ static const struct row {
     {"the version", {old_etcd}, STEP_REFUSE, REASON_SNAPSHOT_TOO_NEW},
     {"a newer volume", {newer_volume}, STEP_REFUSE, REASON_RESTORE_OLDER},
     {"a newer backup", {newer_backup}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"a named snapshot of a cluster that another has recovered", {recovered}, STEP_REFUSE, REASON_RESTORE_OLDER},
+    {"--allow-older gives up the recovery", {recovered, allow_older}, PASSES},
+    {"a rehearsal does not block a rollback", {healthy, recovered}, PASSES},
     {"a partial listing", {partial_listing}, STEP_REFUSE, REASON_RESTORE_OLDER},
     {"a partial listing does not block a rollback", {healthy, partial_listing}, PASSES},
     {"--allow-older", {newer_volume, newer_backup, allow_older}, PASSES},
