@@ -150,3 +150,20 @@ def test_a_quorum_that_serves_on_another_port_is_not_rescued(bed, deploy):
 
     assert west.kubectl.usher("rescue", "--yes").outcome == (3, "rescue-not-needed")
     assert client.call(f"{pods[0].ip}:2479", "/v3/kv/put", {"key": "YQ=="})
+
+
+@pytest.mark.one_version
+def test_the_lost_majority_does_not_start_after_the_set_record_was_emptied(bed, deploy):
+    pods = bed.set(3)
+    west = deploy(pods).start()
+    survivor, *lost = pods
+    put_on_disk(pods, "early")
+    west.lose_nodes(*lost)
+    assert west.kubectl.usher("rescue", "--gone=etcd-1,etcd-2", "--yes").outcome == COMPLETE
+    time.sleep(5)  # the agent must have stopped reading the record for the restore
+    west.api.write_record({})
+    west.return_nodes(*lost)
+
+    assert wait_until(lambda: west.record.get("cluster-id"), "the record is written again") == Cluster.of(survivor).id
+    for pod in lost:
+        assert_eventually(lambda pod=pod: log_of(pod, "foreign-cluster"), "the returned pod refuses to start etcd")

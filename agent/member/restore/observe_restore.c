@@ -202,7 +202,8 @@ void observe_restored_cluster(struct usher *usher)
         usher->record.state == RECORD_UNREADABLE && usher->observed.record_problem.exit == USHER_EXIT_REFUSED;
     if (waits_to_join(&usher->record))
         find_cluster_to_join(usher);
-    else if (usher->record.state == RECORD_UNREADABLE && another_cluster_responds(usher, facts->wal.cluster))
+    else if ((usher->record.state == RECORD_UNREADABLE || usher->record.state == RECORD_EMPTY) &&
+             another_cluster_responds(usher, facts->wal.cluster))
         find_successor(usher, facts->wal.cluster);
 }
 

@@ -27,6 +27,7 @@ struct reconcile_memory {
     uint64_t list_digest;    /* of the member list last written to usher.json and the set record */
     int64_t listed_since_ms; /* when our member was first seen listed after an abandoned removal; 0 = never */
     bool is_replaced;        /* the last set record read marks our data's cluster as replaced */
+    bool was_record_empty;   /* in the previous iteration */
     bool restore_is_discarded, archives_are_pruned;
 };
 
@@ -252,6 +253,17 @@ static void update_record(struct reconcile_memory *memory, const struct iteratio
     world->kube.set_interruptible(world->self, false);
 }
 
+/* Our status takes the replaced clusters from the record. Once we have read an emptied one, nothing else keeps their
+ * returning members from starting. */
+static void notice_emptied_record(struct reconcile_memory *memory, const struct iteration *iteration)
+{
+    bool is_empty = iteration->usher->record.state == RECORD_EMPTY;
+
+    if (is_empty && !memory->was_record_empty)
+        iteration_update_record_at(iteration, 0);
+    memory->was_record_empty = is_empty;
+}
+
 static void keep_archives(struct reconcile_memory *memory, const struct iteration *iteration)
 {
     struct usher_error err = {0};
@@ -317,6 +329,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         memory->list_digest = digest;
         iteration_update_record_at(iteration, 0);
     }
+    notice_emptied_record(memory, iteration);
     update_record(memory, iteration);
     keep_archives(memory, iteration);
     discard_restore(memory, iteration);

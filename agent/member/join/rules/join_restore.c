@@ -185,6 +185,13 @@ static bool would_revive_old_cluster(const struct join_facts *facts)
     return facts->volume.is_stopped_for_restore || cluster_id_is_known(facts->restored.cluster);
 }
 
+/* The agents of the restored cluster write an emptied record again. Until then, only they know of the restore. */
+static bool has_record_lost_the_restore(const struct join_facts *facts)
+{
+    return facts->record != NULL && facts->record->state == RECORD_EMPTY && facts->record->forgotten_count == 0 &&
+           facts->wal.state == WAL_IDS && cluster_id_is_known(facts->restored.cluster);
+}
+
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out)
 {
     enum restore_phase phase = set_record_restore_phase(facts->record);
@@ -192,6 +199,11 @@ bool join_follows_restore(const struct join_facts *facts, struct join_decision *
     if ((facts->record == NULL || facts->record->state < RECORD_EMPTY) && facts->settings.has_set_record &&
         (would_revive_old_cluster(facts) || would_join_restored_cluster(facts))) {
         *out = join_wait(REASON_RECORD_NOT_READABLE, RESTORE_AGAIN_MS);
+        return true;
+    }
+    if (has_record_lost_the_restore(facts)) {
+        *out = join_about(join_wait(REASON_CLUSTERS_DISAGREE, RESTORE_AGAIN_MS), facts->wal.member,
+                          facts->restored.cluster);
         return true;
     }
     if (facts->record == NULL)
