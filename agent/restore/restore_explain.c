@@ -363,6 +363,39 @@ static void explain_recovery(struct message *out, struct cluster_id recovery)
                  recovery.value);
 }
 
+static void explain_unordered(struct message *out, const struct restore_facts *facts,
+                              const struct restore_source *known)
+{
+    char source[SOURCE_TEXT_BYTES];
+
+    restore_describe_source(known, source, sizeof source);
+    message_set(out, "the source of this restore is from another cluster, so it may lack writes of this one");
+    message_seen(out, "the source is from cluster %" PRIx64 "%s; the other known data is %s",
+                 facts->chosen.cluster.value,
+                 cluster_id_equals(facts->chosen.cluster, facts->recovery)
+                     ? ", which was restored from this one and has later backups"
+                     : "",
+                 source);
+    message_next(out, "if your clients have last used that cluster, run the same command with --allow-older. "
+                      "Otherwise restore the other data");
+}
+
+/* Returns false if a newer source is the cause, which the reason's own text explains. */
+static bool explain_possibly_older(struct message *out, const struct restore_facts *facts)
+{
+    const struct restore_source *newer = restore_newer_source(facts);
+
+    if (newer != NULL && restore_source_is_unordered(facts))
+        explain_unordered(out, facts, newer);
+    else if (newer == NULL && facts->has_partial_listing)
+        explain_partial_listing(out);
+    else if (newer == NULL && cluster_id_is_known(facts->recovery))
+        explain_recovery(out, facts->recovery);
+    else
+        return false;
+    return true;
+}
+
 static bool is_at_another_site(const struct restore_facts *facts, size_t index)
 {
     return !facts->members.of[index].is_ours;
@@ -437,15 +470,8 @@ void restore_explain(const struct restore_run *run, const struct restore_decisio
         explain_migration(out, &run->facts);
         return;
     }
-    if (reason == REASON_RESTORE_OLDER && run->facts.has_partial_listing && restore_newer_source(&run->facts) == NULL) {
-        explain_partial_listing(out);
+    if (reason == REASON_RESTORE_OLDER && explain_possibly_older(out, &run->facts))
         return;
-    }
-    if (reason == REASON_RESTORE_OLDER && cluster_id_is_known(run->facts.recovery) &&
-        restore_newer_source(&run->facts) == NULL) {
-        explain_recovery(out, run->facts.recovery);
-        return;
-    }
     message_set(out, "%s",
                 reason == REASON_RESTORE_AWAITED ? "the old cluster has stopped: waiting for the new one"
                                                  : reason_sentence(reason));

@@ -89,7 +89,8 @@ static void report_warnings(const struct restore_run *run)
         admin_print(run->admin, "warning: " RESCUE_PREFER_REPAIR);
     if (newer != NULL && !is_older_on_purpose) {
         restore_describe_source(newer, source, sizeof source);
-        admin_print(run->admin, "warning: %s is newer than the chosen source", source);
+        admin_print(run->admin, "warning: %s %s newer than the chosen source", source,
+                    restore_source_is_unordered(&run->facts) ? "may be" : "is");
     }
     if (cluster_id_differs(run->facts.chosen.cluster, restore_target_cluster(local->record)))
         admin_print(run->admin, "warning: this snapshot is from cluster %" PRIx64 ", %s",

@@ -291,6 +291,8 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
     for source in [lost.location], [lost.location, "--to-time", f"{next_second():%FT%TZ}"], [f"file:{snapshot}"]:
         refused = lost.kubectl.usher("restore", "--yes", "--from", *source)
         assert refused.code == 3 and "for a recovery" in refused.output and recovery in refused.output, refused.output
+    unordered = lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--yes")
+    assert unordered.outcome == (3, "restore-older") and "has later backups" in unordered.output and "the newest is" not in unordered.output, unordered.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--allow-older", "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(lost.pods[0].client)
 

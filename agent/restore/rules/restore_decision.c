@@ -428,6 +428,14 @@ const struct restore_source *restore_newer_source(const struct restore_facts *fa
     return find_newer(facts, &facts->chosen);
 }
 
+bool restore_source_is_unordered(const struct restore_facts *facts)
+{
+    const struct set_record *record = facts->local->record;
+
+    return cluster_id_differs(facts->chosen.cluster, restore_target_cluster(record)) &&
+           !set_record_forgot(record, facts->chosen.cluster);
+}
+
 /* --- the checks --------------------------------------------------------------------------------------------------- */
 /* The plugin answers restore-old-agent with a method that has none of these checks, so it comes last. */
 static struct restore_decision check_members(const struct restore_facts *facts, const struct restore_source *chosen)

@@ -85,6 +85,9 @@ bool restore_member_is_unread(const struct restore_facts *facts, size_t index);
 bool restore_member_runs_elsewhere(const struct restore_facts *facts, size_t index);
 /* The newest source if it is newer than the chosen one, else NULL. */
 const struct restore_source *restore_newer_source(const struct restore_facts *facts);
+/* True if the chosen source is of a cluster that never ran here. This cluster's data then counts as newer, but that
+ * is a precaution: the other cluster may have recovered this one. */
+bool restore_source_is_unordered(const struct restore_facts *facts);
 /* The running cluster that --join means; 0 = none, so it means the one that another site is going to restore. */
 struct cluster_id restore_cluster_to_join(const struct restore_facts *facts);
 /* The request for STEP_REQUEST, without its ID and time. `bump` is --restore-bump. */
