@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "restore_parts.h"
+#include "usher/backup/rules/lineage.h"
 #include "usher/backup/rules/shipping_decision.h"
 #include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/record/shipping_json.h"
@@ -153,7 +154,7 @@ static struct cluster_id find_recovery(const struct restore_run *run, const stru
 
     if (run->facts.mode == RESTORE_FROM_VOLUME && !latest->is_copy && cluster_id_differs(latest->name.cluster, ours))
         return latest->name.cluster;
-    return store_possible_recovery(store, ours);
+    return lineage_possible_recovery(store_listed_lineage(store), ours);
 }
 
 /* A recovery and a rehearsal look the same, and a rescue must not depend on the backup location. */

@@ -11,7 +11,7 @@ from bed.bed import USHER
 from bed.client import read_keys
 from bed.process import wait_until
 from bed.releases import programs_of
-from bed.restore import COMPLETE, Cluster, deploy_fixture, put  # noqa: F401
+from bed.restore import COMPLETE, Cluster, deploy_fixture, log_of, put  # noqa: F401
 from history_workload import b64, restored
 from s3_server import KEY, WRITER, Refusal
 from test_backup_histories import next_second, write
@@ -339,3 +339,20 @@ def test_a_marker_that_failed_is_written_after_the_snapshot(bed, deploy, s3):  #
     saved = site.exec(site.pods[0], "snapshot", LOCATION, "--output=json")
     assert b"cannot record" in saved.stderr and f"{cluster}.db" in saved.stdout.decode(), saved
     assert [name for name in s3.objects["backups"] if "/lineage/" in name and cluster in name]
+
+
+@pytest.mark.one_version
+def test_an_empty_reinstall_at_a_fork_advises_no_single_snapshot(bed, deploy):
+    lost = start_production(bed, deploy)
+    site = start_from_backup(bed, deploy, lost, "recovered")
+    write_and_save(lost, lost, "stray")
+    write_and_save(lost, site, "after-the-recovery")
+    recovery = Cluster.of(site.pods[0]).id
+    lost.scale_to_zero()
+    site.scale_to_zero()
+
+    empty = deploy(bed.set(1, "reinstalled"), env=lost.values).start()
+    warning = json.dumps(wait_until(lambda: log_of(empty.pods[0], "schedule-failed"), "the empty cluster is not backed up"))
+    assert "--from-cluster" in warning and ".db" not in warning
+    assert empty.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--yes").outcome == COMPLETE
+    assert "after-the-recovery" in read_keys(empty.pods[0].client)

@@ -294,6 +294,16 @@ const struct lineage_cluster *lineage_other_head(const struct lineage *lineage, 
     return latest;
 }
 
+size_t lineage_count_other_heads(const struct lineage *lineage, struct cluster_id cluster)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; lineage != NULL && i < lineage->count; i++)
+        if (lineage_is_head(&lineage->of[i]) && !cluster_id_equals(lineage->of[i].id, cluster))
+            count++;
+    return count;
+}
+
 /* --- the choice --------------------------------------------------------------------------------------------------- */
 /* Until its first snapshot, a cluster has only the backups of the one that it replaced. If another cluster continues
  * those, this one has left the location. */

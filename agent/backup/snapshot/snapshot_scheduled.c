@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "backup/rules/schedule_decision.h"
+#include "usher/backup/rules/lineage.h"
 #include "usher/backup/snapshot/snapshot_location.h"
 #include "usher/member/join/observe.h"
 #include "usher/member/restore/restore.h"
@@ -51,12 +52,24 @@ static void describe_foreign(struct scheduled_run *run, const struct location_fa
                  bounded_text_c(&command));
 }
 
+/* A command with a snapshot's name would choose one history, which may be that of a lost site that has run again. */
+static void describe_fork(struct scheduled_run *run, const struct location_facts *facts, size_t histories)
+{
+    message_seen(&run->warning,
+                 "this is cluster %" PRIx64 " at revision %" PRIu64 "; the location has %zu other histories",
+                 facts->cluster.value, facts->revision, histories);
+    message_next(&run->warning, "if this cluster should have one of them, restore the location with --from-cluster=ID "
+                                "(docs/troubleshooting.md#whose-history-is-restored). Otherwise set --snapshot-to "
+                                "(chart: snapshots.to) to a location of its own");
+}
+
 static bool judge(struct scheduled_run *run, const struct location_facts *facts, const struct store_entry *entries,
                   size_t count, const struct timeline *segments, struct usher_error *err)
 {
     struct snapshot_name *names = calloc(count + 1, sizeof *names);
     enum location_verdict verdict;
     size_t at = 0;
+    size_t histories = lineage_count_other_heads(store_listed_lineage(run->target->store), facts->cluster);
 
     if (names == NULL)
         return usher_error_set(err, "out of memory");
@@ -73,8 +86,11 @@ static bool judge(struct scheduled_run *run, const struct location_facts *facts,
         return true;
     message_set(&run->warning, "%s",
                 reason_sentence(verdict == LOCATION_SHARED ? REASON_STORE_SHARED : REASON_STORE_FOREIGN));
-    describe_foreign(run, facts, &entries[at],
-                     timeline_reach(segments, entries[at].name.cluster, entries[at].name.revision));
+    if (histories > 1)
+        describe_fork(run, facts, histories);
+    else
+        describe_foreign(run, facts, &entries[at],
+                         timeline_reach(segments, entries[at].name.cluster, entries[at].name.revision));
     if (verdict == LOCATION_SHARED)
         return true;
     usher_error_message(err, &run->warning);

@@ -167,7 +167,4 @@ bool store_list(struct store *store, const struct store_limits *limits, struct s
     return true;
 }
 
-struct cluster_id store_possible_recovery(const struct store *store, struct cluster_id cluster)
-{
-    return lineage_possible_recovery(store->lineage, cluster);
-}
+const struct lineage *store_listed_lineage(const struct store *store) { return store->lineage; }

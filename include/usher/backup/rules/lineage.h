@@ -65,11 +65,12 @@ USHER_MUST_CHECK bool lineage_add_file(struct lineage *lineage, const struct lin
 /* Links the clusters. Call it once, after the last addition, and before the functions below. */
 void lineage_judge(struct lineage *lineage);
 
-/* In these three, `lineage` may be NULL, which knows no cluster. */
+/* In these four, `lineage` may be NULL, which knows no cluster. */
 const struct lineage_cluster *lineage_find(const struct lineage *lineage, struct cluster_id cluster); /* NULL = none */
 bool lineage_is_copy(const struct lineage *lineage, struct cluster_id cluster);
 /* Of the other clusters at which a history ends, the last one to write; NULL = none. */
 const struct lineage_cluster *lineage_other_head(const struct lineage *lineage, struct cluster_id cluster);
+size_t lineage_count_other_heads(const struct lineage *lineage, struct cluster_id cluster);
 
 /* True if a history ends at this cluster. A location with two such clusters has a fork, or unrelated backups. */
 static inline bool lineage_is_head(const struct lineage_cluster *cluster)

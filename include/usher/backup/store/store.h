@@ -146,8 +146,9 @@ struct store_entry {
  * highest revision. The caller releases everything with one free(*out_entries). An incomplete listing is an error. */
 USHER_MUST_CHECK bool store_list(struct store *store, const struct store_limits *limits,
                                  struct store_entry **out_entries, size_t *out_count, struct usher_error *err);
-/* After store_list(): the cluster that may have recovered `cluster` (rules/lineage.h); 0 = none. */
-struct cluster_id store_possible_recovery(const struct store *store, struct cluster_id cluster);
+/* The clusters that store_list() has found (rules/lineage.h), until the next call on the store. It may be NULL if the
+ * location has no markers. */
+const struct lineage *store_listed_lineage(const struct store *store);
 
 /* The result of reading a snapshot, as the one JSON line of `snapshot --check`, `snapshot --list` and `receive`. */
 enum { STORE_SUM_TEXT_BYTES = 2 * STORE_SUM_BYTES + 1 };
