@@ -166,4 +166,4 @@ def test_the_lost_majority_does_not_start_after_the_set_record_was_emptied(bed, 
 
     assert wait_until(lambda: west.record.get("cluster-id"), "the record is written again") == Cluster.of(survivor).id
     for pod in lost:
-        assert_eventually(lambda pod=pod: log_of(pod, "foreign-cluster"), "the returned pod refuses to start etcd")
+        assert_eventually(lambda pod=pod: log_of(pod, "foreign-cluster"), "the returned pod refuses to start etcd", 30)

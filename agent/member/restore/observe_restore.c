@@ -191,6 +191,16 @@ static void find_cluster_to_join(struct usher *usher)
     free(survey);
 }
 
+static void find_successor_without_record(struct usher *usher)
+{
+    if (!another_cluster_responds(usher, usher->facts.wal.cluster))
+        return;
+    find_successor(usher, usher->facts.wal.cluster);
+    /* An agent that has just written an emptied record again no longer reports what it has replaced. */
+    if (usher->record.state == RECORD_EMPTY && !cluster_id_is_known(usher->facts.restored.cluster))
+        observe_record(usher);
+}
+
 void observe_restored_cluster(struct usher *usher)
 {
     struct join_facts *facts = &usher->facts;
@@ -202,9 +212,8 @@ void observe_restored_cluster(struct usher *usher)
         usher->record.state == RECORD_UNREADABLE && usher->observed.record_problem.exit == USHER_EXIT_REFUSED;
     if (waits_to_join(&usher->record))
         find_cluster_to_join(usher);
-    else if ((usher->record.state == RECORD_UNREADABLE || usher->record.state == RECORD_EMPTY) &&
-             another_cluster_responds(usher, facts->wal.cluster))
-        find_successor(usher, facts->wal.cluster);
+    else if (usher->record.state == RECORD_UNREADABLE || join_has_data_without_record(facts))
+        find_successor_without_record(usher);
 }
 
 /* The launcher's last error is reported, and decides nothing. */

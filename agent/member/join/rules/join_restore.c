@@ -185,11 +185,10 @@ static bool would_revive_old_cluster(const struct join_facts *facts)
     return facts->volume.is_stopped_for_restore || cluster_id_is_known(facts->restored.cluster);
 }
 
-/* The agents of the restored cluster write an emptied record again. Until then, only they know of the restore. */
-static bool has_record_lost_the_restore(const struct join_facts *facts)
+bool join_has_data_without_record(const struct join_facts *facts)
 {
-    return facts->record != NULL && facts->record->state == RECORD_EMPTY && facts->record->forgotten_count == 0 &&
-           facts->wal.state == WAL_IDS && cluster_id_is_known(facts->restored.cluster);
+    return facts->wal.state == WAL_IDS && facts->record != NULL && facts->record->state == RECORD_EMPTY &&
+           facts->record->forgotten_count == 0;
 }
 
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out)
@@ -201,7 +200,8 @@ bool join_follows_restore(const struct join_facts *facts, struct join_decision *
         *out = join_wait(REASON_RECORD_NOT_READABLE, RESTORE_AGAIN_MS);
         return true;
     }
-    if (has_record_lost_the_restore(facts)) {
+    /* The agents of the restored cluster write an emptied record again. Until then, only they know of the restore. */
+    if (join_has_data_without_record(facts) && cluster_id_is_known(facts->restored.cluster)) {
         *out = join_about(join_wait(REASON_CLUSTERS_DISAGREE, RESTORE_AGAIN_MS), facts->wal.member,
                           facts->restored.cluster);
         return true;

@@ -117,6 +117,8 @@ bool join_restore_has_polled_in_full(const struct join_facts *facts);
 
 /* True if `decision` waits for a cluster that cannot come back, because too many of its volumes are lost. */
 bool join_needs_restore(const struct join_facts *facts, const struct join_decision *decision);
+/* True if the volume has a member's data, and the set record is new or was emptied. */
+bool join_has_data_without_record(const struct join_facts *facts);
 
 /* The bootstrap rules (J16). Called by join_decide(), and exported for tests. */
 struct join_decision bootstrap_decide(const struct join_facts *facts);
