@@ -153,13 +153,18 @@ def test_a_quorum_that_serves_on_another_port_is_not_rescued(bed, deploy):
 
 
 @pytest.mark.one_version
-def test_the_lost_majority_does_not_start_after_the_set_record_was_emptied(bed, deploy):
+@pytest.mark.parametrize("was_emptied_before", [False, True])
+def test_the_lost_majority_does_not_start_after_the_set_record_was_emptied(bed, deploy, was_emptied_before):
     pods = bed.set(3)
     west = deploy(pods).start()
     survivor, *lost = pods
     put_on_disk(pods, "early")
     west.lose_nodes(*lost)
     assert west.kubectl.usher("rescue", "--gone=etcd-1,etcd-2", "--yes").outcome == COMPLETE
+    if was_emptied_before:
+        west.api.write_record({})
+        west.delete_pod(survivor)
+        wait_until(lambda: west.record.get("cluster-id") and west.is_ready(survivor), "the record is written without the restore")
     time.sleep(5)  # the agent must have stopped reading the record for the restore
     west.api.write_record({})
     west.return_nodes(*lost)

@@ -286,7 +286,7 @@ static void write_restore(const struct join_facts *facts, json_t *root)
     char restored[ID_TEXT_BYTES];
 
     if (!has_request && backup_at_s == 0 && facts->snapshot.bytes == 0 && !facts->volume.is_stopped_for_restore &&
-        !facts->is_cluster_restored && !cluster_id_is_known(facts->restored.cluster))
+        !facts->is_cluster_restored && !facts->restored.another_serves && !cluster_id_is_known(facts->restored.cluster))
         return;
     id_to_hex(facts->restored.cluster.value, restored);
     json_object_set_new(root, "restore-facts",
@@ -303,6 +303,8 @@ static void write_restore(const struct join_facts *facts, json_t *root)
     if (facts->lost_revision > 0)
         json_object_set_new(json_object_get(root, "restore-facts"), "lost-revision",
                             json_integer((json_int_t)facts->lost_revision));
+    if (facts->restored.another_serves)
+        json_object_set_new(json_object_get(root, "restore-facts"), "another-cluster-serves", json_true());
     if (facts->restored.is_given_up)
         json_object_set_new(json_object_get(root, "restore-facts"), "join-is-given-up", json_true());
 }
@@ -449,6 +451,7 @@ static bool read_restore(const json_t *root, struct set_record *record, struct j
     out->volume.is_stopped_for_restore = json_is_true(json_object_get(object, "stopped"));
     out->is_cluster_restored = json_is_true(json_object_get(object, "cluster-is-restored"));
     out->restored.is_given_up = json_is_true(json_object_get(object, "join-is-given-up"));
+    out->restored.another_serves = json_is_true(json_object_get(object, "another-cluster-serves"));
     out->is_record_denied = json_is_true(json_object_get(object, "record-is-denied"));
     out->snapshot.bytes = json_integer_value(json_object_get(object, "snapshot-bytes"));
     out->snapshot.has_auth = (enum tri)read_enum_number(object, "snapshot-auth", TRI_YES);

@@ -148,11 +148,14 @@ static void find_successor(struct usher *usher, struct cluster_id ours)
     if (asked == NULL)
         return;
     observe_volumes(usher, asked);
-    for (size_t i = 0; i < asked->count; i++)
+    for (size_t i = 0; i < asked->count; i++) {
+        facts->restored.another_serves |=
+            volume_report_serves(&asked->volumes[i]) && cluster_id_differs(asked->volumes[i].cluster, ours);
         if (volume_report_succeeds(&asked->volumes[i], ours)) {
             facts->restored.cluster = asked->volumes[i].cluster;
             snprintf(facts->restored.address, sizeof facts->restored.address, "%s", asked->urls[i]);
         }
+    }
     free(asked);
 }
 
@@ -196,8 +199,7 @@ static void find_successor_without_record(struct usher *usher)
     if (!another_cluster_responds(usher, usher->facts.wal.cluster))
         return;
     find_successor(usher, usher->facts.wal.cluster);
-    /* An agent that has just written an emptied record again no longer reports what it has replaced. */
-    if (usher->record.state == RECORD_EMPTY && !cluster_id_is_known(usher->facts.restored.cluster))
+    if (usher->record.state == RECORD_EMPTY) /* that request makes the agents of our set write it again */
         observe_record(usher);
 }
 
@@ -207,6 +209,7 @@ void observe_restored_cluster(struct usher *usher)
 
     facts->restored.cluster = (struct cluster_id){0};
     facts->restored.is_given_up = false;
+    facts->restored.another_serves = false;
     facts->is_cluster_restored = usher->record.state == RECORD_UNREADABLE && cluster_view_was_restored(&usher->view);
     facts->is_record_denied =
         usher->record.state == RECORD_UNREADABLE && usher->observed.record_problem.exit == USHER_EXIT_REFUSED;

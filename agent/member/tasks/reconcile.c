@@ -253,8 +253,7 @@ static void update_record(struct reconcile_memory *memory, const struct iteratio
     world->kube.set_interruptible(world->self, false);
 }
 
-/* Our status takes the replaced clusters from the record. Once we have read an emptied one, nothing else keeps their
- * returning members from starting. */
+/* The returning members of a replaced cluster wait only briefly for an emptied record (R0c). */
 static void notice_emptied_record(struct reconcile_memory *memory, const struct iteration *iteration)
 {
     bool is_empty = iteration->usher->record.state == RECORD_EMPTY;

@@ -198,7 +198,8 @@ struct join_facts {
     struct {                  /* the cluster that has replaced ours, according to its agents; 0 = none, or not asked */
         struct cluster_id cluster;
         char address[URL_BYTES];
-        bool is_given_up; /* none will come, and no other site relies on our stop */
+        bool another_serves; /* an agent at a known address serves another cluster, related or not */
+        bool is_given_up;    /* none will come, and no other site relies on our stop */
     } restored;
     uint64_t
         lost_revision; /* the highest that an agent of the old cluster reports just before R7; 0 = none, or not asked */

@@ -191,6 +191,16 @@ bool join_has_data_without_record(const struct join_facts *facts)
            facts->record->forgotten_count == 0;
 }
 
+/* An emptied record has lost the restore, and so may the agents. If the serving cluster is this set's, they record it
+ * within moments. Otherwise it has only taken over an address, and must not keep our cluster down. */
+static bool awaits_rewritten_record(const struct join_facts *facts)
+{
+    if (!join_has_data_without_record(facts))
+        return false;
+    return cluster_id_is_known(facts->restored.cluster) ||
+           (facts->restored.another_serves && facts->polled_for_ms < JOIN_POLL_WINDOW_MS);
+}
+
 bool join_follows_restore(const struct join_facts *facts, struct join_decision *out)
 {
     enum restore_phase phase = set_record_restore_phase(facts->record);
@@ -200,8 +210,7 @@ bool join_follows_restore(const struct join_facts *facts, struct join_decision *
         *out = join_wait(REASON_RECORD_NOT_READABLE, RESTORE_AGAIN_MS);
         return true;
     }
-    /* The agents of the restored cluster write an emptied record again. Until then, only they know of the restore. */
-    if (join_has_data_without_record(facts) && cluster_id_is_known(facts->restored.cluster)) {
+    if (awaits_rewritten_record(facts)) {
         *out = join_about(join_wait(REASON_CLUSTERS_DISAGREE, RESTORE_AGAIN_MS), facts->wal.member,
                           facts->restored.cluster);
         return true;
