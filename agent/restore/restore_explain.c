@@ -354,9 +354,9 @@ static void explain_partial_listing(struct message *out)
 static void explain_recovery(struct message *out, struct cluster_id recovery)
 {
     message_set(out, "%s", reason_sentence(REASON_RESTORE_OLDER));
-    message_seen(out,
-                 "cluster %" PRIx64 " was restored from this one, for a recovery or a rehearsal, and has later backups",
-                 recovery.value);
+    message_seen(
+        out, "cluster %" PRIx64 " was restored from this one, for a recovery or a rehearsal, and may have later writes",
+        recovery.value);
     message_next(out,
                  "to keep its writes, restore the backup location with --from-cluster=%" PRIx64
                  " --allow-older. If it was a rehearsal, run the same command with --allow-older",
@@ -373,7 +373,7 @@ static void explain_unordered(struct message *out, const struct restore_facts *f
     message_seen(out, "the source is from cluster %" PRIx64 "%s; the other known data is %s",
                  facts->chosen.cluster.value,
                  cluster_id_equals(facts->chosen.cluster, facts->recovery)
-                     ? ", which was restored from this one and has later backups"
+                     ? ", which was restored from this one and may have later writes"
                      : "",
                  source);
     message_next(out, "if your clients have last used that cluster, run the same command with --allow-older. "

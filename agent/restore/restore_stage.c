@@ -166,7 +166,7 @@ static void note_recovery(struct restore_run *run, struct cluster_id recovery, c
     if (run->facts.mode == RESTORE_FROM_VOLUME)
         admin_print(
             run->admin,
-            "warning: another cluster has later backups in %s. If that has recovered this one, this volume "
+            "warning: another cluster may have later writes in %s. If that has recovered this one, this volume "
             "lacks its writes. To keep them, restore that location with --from-cluster=%llx --allow-older instead",
             location, (unsigned long long)recovery.value);
 }

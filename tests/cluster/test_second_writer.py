@@ -11,7 +11,7 @@ from bed.bed import USHER
 from bed.client import read_keys
 from bed.process import wait_until
 from bed.releases import programs_of
-from bed.restore import COMPLETE, Cluster, deploy_fixture, log_of, put  # noqa: F401
+from bed.restore import COMPLETE, Cluster, deploy_fixture, log_of, put, put_on_disk  # noqa: F401
 from history_workload import b64, restored
 from s3_server import KEY, WRITER, Refusal
 from test_backup_histories import next_second, write
@@ -137,6 +137,13 @@ def test_neither_a_backlog_nor_an_ended_lease_makes_a_returned_site_the_last_wri
     call(pod.client, "/v3/lease/revoke", {"ID": lease})
     await_backup([pod], backlog + 1)
     assert write(bed, lost.folder)["reason"] == "snapshot-ambiguous"
+    lost.lose_nodes(pod)
+    lost.replace_volumes(pod)
+    wait_until(lambda: pod.probe("/status?own")[1], "the agent responds")
+    refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes")
+    assert refused.code == 3 and "late uploads" in refused.output, refused.output
+    assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", lost.record["cluster-id"], "--yes").outcome == COMPLETE
+    await_backup([pod])
     await_backup([pod], put(pod, "from-a-client"))
     assert write(bed, lost.folder).get("cluster") == Cluster.of(pod).id
 
@@ -273,15 +280,17 @@ def test_a_cluster_without_snapshots_links_its_neighbours_also_for_an_older_agen
 @pytest.mark.parametrize("has_run_again", [False, True])
 def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, deploy, has_run_again):
     lost = start_production(bed, deploy)
+    put_on_disk(lost.pods, "not-backed-up")
     snapshot = snapshots_of(lost.folder, lost.pods[0])[-1]
     lost.lose_nodes(*lost.pods)
     site = start_from_backup(bed, deploy, lost, "recovered")
+    write_and_save(lost, site, "after-the-recovery")
     if has_run_again:
         lost.return_nodes(*lost.pods)
         next_second()
         assert lost.wait_ready().exec(lost.pods[0], "snapshot", lost.location).returncode == 0
+        snapshot = snapshots_of(lost.folder, lost.pods[0])[-1]
         lost.lose_nodes(*lost.pods)
-    write_and_save(lost, site, "after-the-recovery")
     recovery = Cluster.of(site.pods[0]).id
     site.scale_to_zero()
     lost.replace_volumes(*lost.pods)
@@ -292,7 +301,7 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
         refused = lost.kubectl.usher("restore", "--yes", "--from", *source)
         assert refused.code == 3 and "for a recovery" in refused.output and recovery in refused.output, refused.output
     unordered = lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--yes")
-    assert unordered.outcome == (3, "restore-older") and "has later backups" in unordered.output and "the newest is" not in unordered.output, unordered.output
+    assert unordered.outcome == (3, "restore-older") and "may have later writes" in unordered.output and "the newest is" not in unordered.output, unordered.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--allow-older", "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(lost.pods[0].client)
 

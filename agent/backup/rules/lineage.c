@@ -364,30 +364,37 @@ struct lineage_choice lineage_choose(const struct lineage *lineage, struct linea
     return (struct lineage_choice){0};
 }
 
-/* A lost site that has run again is no longer continued, so only the order of the last changes is left to go by. */
+/* A lost site that has run again is no longer continued, so it must prove that it has the last change. */
 struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struct cluster_id cluster)
 {
     const struct lineage_cluster *own = lineage_find(lineage, cluster), *latest = NULL;
 
     for (size_t i = 0; own != NULL && i < lineage->count; i++) {
         const struct lineage_cluster *other = &lineage->of[i];
-        bool has_later_change = other->is_copy && other->changed_by_s > own->changed_by_s;
+        bool may_be_later = other->is_copy && other->changed_by_s >= own->changed_after_s;
 
         if (other == own || !lineage_is_head(other) || !comes_from(lineage, other, own))
             continue;
-        if ((own->is_continued || has_later_change) && (latest == NULL || other->changed_by_s > latest->changed_by_s))
+        if ((own->is_continued || may_be_later) && (latest == NULL || other->changed_by_s > latest->changed_by_s))
             latest = other;
     }
     return latest != NULL ? latest->id : (struct cluster_id){0};
 }
 
-bool lineage_may_omit_recovery(const struct lineage *lineage, const struct lineage_cluster *head,
-                               const struct lineage_reader *reader, int64_t until_s)
+int64_t lineage_copies_changed_s(const struct lineage *lineage, const struct lineage_cluster *original)
 {
-    if (!cluster_id_equals(head->id, reader->own) || cluster_id_is_known(reader->named) ||
-        until_s <= head->last_write_s)
-        return false;
-    return head->is_continued || cluster_id_is_known(lineage_possible_recovery(lineage, head->id));
+    int64_t last_s = 0;
+
+    for (const struct lineage_cluster *other = lineage->of; other < lineage->of + lineage->count; other++)
+        if (other != original && lineage_is_head(other) && other->is_copy && comes_from(lineage, other, original))
+            last_s = later(last_s, other->changed_by_s);
+    return last_s;
+}
+
+bool lineage_reads_own_to_end(const struct lineage_cluster *head, const struct lineage_reader *reader, int64_t until_s)
+{
+    return cluster_id_equals(head->id, reader->own) && !cluster_id_is_known(reader->named) &&
+           until_s > head->last_write_s;
 }
 
 static bool select_until(struct lineage_cluster *cluster, int64_t until_s)

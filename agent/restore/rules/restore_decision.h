@@ -62,7 +62,7 @@ struct restore_facts {
     bool is_node_wait_over;     /* Kubernetes has had the time to notice a node that is down */
     uint64_t highest_backup;    /* of the segments and the rewound revisions that were seen, of any cluster; 0 = none */
     bool has_partial_listing;   /* a backup location responded, but its newest revision is unknown */
-    struct cluster_id recovery; /* restored from this cluster, and has later backups; 0 = none */
+    struct cluster_id recovery; /* restored from this cluster, and may have later writes; 0 = none */
     struct rescue_facts volumes;
     struct restore_members members;
     struct restore_sources sources;

@@ -101,14 +101,14 @@ struct lineage_choice {
 };
 
 struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader);
-/* Returns the cluster that was restored from this one, and has continued it or has a later change; 0 = none. A
+/* Returns the cluster that was restored from this one, and has continued it or may have a later change; 0 = none. A
  * rehearsal looks the same. `lineage` may be NULL. */
 struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struct cluster_id cluster);
-/* True if the reader takes its own history to the end without naming it, although another cluster may have recovered
- * it. A lost site that returns would drop the writes of its recovery. `until_s` is the target: INT64_MAX = none, 0 = a
- * revision. */
-bool lineage_may_omit_recovery(const struct lineage *lineage, const struct lineage_cluster *head,
-                               const struct lineage_reader *reader, int64_t until_s);
+/* The time of the last change of any copy of `original`; 0 = it has no copy. */
+int64_t lineage_copies_changed_s(const struct lineage *lineage, const struct lineage_cluster *original);
+/* True if the reader takes its own history to the end without naming it. A lost site that returns would then drop the
+ * writes of its recovery. `until_s` is the target: INT64_MAX = none, 0 = a revision. */
+bool lineage_reads_own_to_end(const struct lineage_cluster *head, const struct lineage_reader *reader, int64_t until_s);
 /* Sets `selected_until_s` of every cluster, for the history of `head`. */
 void lineage_select(struct lineage *lineage, struct cluster_id head);
 /* True if the selected history is known to have left `ancestor` no earlier than `at_s`. */
