@@ -163,7 +163,8 @@ def test_the_lost_majority_does_not_start_after_the_set_record_was_emptied(bed, 
     assert west.kubectl.usher("rescue", "--gone=etcd-1,etcd-2", "--yes").outcome == COMPLETE
     if was_emptied_before:
         west.api.write_record({})
-        west.delete_pod(survivor)
+        west.lose_nodes(survivor)
+        west.return_nodes(survivor)
         wait_until(lambda: west.record.get("cluster-id") and west.is_ready(survivor), "the record is written without the restore")
     time.sleep(5)  # the agent must have stopped reading the record for the restore
     west.api.write_record({})
@@ -172,3 +173,17 @@ def test_the_lost_majority_does_not_start_after_the_set_record_was_emptied(bed, 
     assert wait_until(lambda: west.record.get("cluster-id"), "the record is written again") == Cluster.of(survivor).id
     for pod in lost:
         assert_eventually(lambda pod=pod: log_of(pod, "foreign-cluster"), "the returned pod refuses to start etcd", 30)
+
+
+@pytest.mark.one_version
+def test_an_unrelated_cluster_only_delays_the_start_with_an_emptied_set_record(bed, deploy):
+    stranger, = bed.grow(bed.set(1, "stranger"))
+    west = deploy(bed.set(1)).start()
+    pod, = west.pods
+    put_on_disk([pod], "early")
+    west.lose_nodes(pod)
+    west.api.write_record({})
+    pod.join = [stranger]
+    west.return_nodes(pod)
+    west.wait_ready()
+    assert log_of(pod, "clusters-disagree") and "early" in client.read_keys(pod.client)

@@ -67,15 +67,16 @@ static void save_facts(struct usher *usher, const struct join_decision *decision
                     "cannot save the facts of this decision for `etcd-usher explain`; continuing without them");
 }
 
-/* Times consecutive decisions that observe: J3 and J14 for 10 s, and J13 at another address for minutes. */
+/* Times consecutive decisions that observe: J3, J14 and R0c for 10 s, and J13 at another address for minutes. */
 static void update_observation_timer(struct usher *usher, const struct join_decision *decision)
 {
     bool is_observing = decision->reason == REASON_COPY_CONNECTED_WAIT ||
                         decision->reason == REASON_LOST_UNPROVEN_WAIT || decision->reason == REASON_COPY_CONNECTED ||
                         decision->reason == REASON_LOST_UNPROVEN || decision->reason == REASON_LOST_ELSEWHERE_WAIT ||
                         decision->reason == REASON_NOBODY_CALLS || decision->reason == REASON_ETCD_IS_TRIED;
+    bool awaits_record = decision->reason == REASON_CLUSTERS_DISAGREE && join_has_data_without_record(&usher->facts);
 
-    if (!is_observing)
+    if (!is_observing && !awaits_record)
         usher->progress.observing_since_ms = -1;
     else if (usher->progress.observing_since_ms < 0)
         usher->progress.observing_since_ms = world_now_ms(usher->world);

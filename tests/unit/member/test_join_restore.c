@@ -36,6 +36,8 @@ static void stale_setting(void) { bench->facts.settings.restores = true, bench->
 static void stop_in_state_file(void) { bench->facts.volume.is_stopped_for_restore = true; }
 static void unreadable_record(void) { bench->record = (struct set_record){.state = RECORD_UNREADABLE}; }
 static void other_site_serves(void) { bench->facts.restored.cluster.value = BENCH_OTHER_CLUSTER; }
+static void another_serves(void) { bench->facts.restored.another_serves = true, bench->facts.polled_for_ms = 9999; }
+static void wait_is_over(void) { bench->facts.polled_for_ms = 10000; }
 static void backup_recorded(void) { bench->record.snapshot.at_s = 1; }
 static void others_empty(void) { bench->record.slots[1].is_empty = bench->record.slots[2].is_empty = true; }
 static void recorded(void)
@@ -144,7 +146,19 @@ static const struct row {
      {empty_volume, unreadable_record, restored_cluster_responds, added_for_our_volume},
      JOIN_START_JOINING,
      REASON_START_JOINING},
-    {"R0 does not apply to an empty record", {stop_in_state_file, empty_record}, JOIN_START, REASON_START_UNSEEN},
+    {"R0c a replaced member waits for an emptied record",
+     {empty_record, other_site_serves, wait_is_over},
+     JOIN_WAIT,
+     REASON_CLUSTERS_DISAGREE},
+    {"R0c another cluster gets time to write the record",
+     {empty_record, another_serves},
+     JOIN_WAIT,
+     REASON_CLUSTERS_DISAGREE},
+    {"R0c an unrelated cluster does not keep ours down",
+     {empty_record, another_serves, wait_is_over},
+     JOIN_START,
+     REASON_START_UNSEEN},
+    {"R0a does not apply to an empty record", {stop_in_state_file, empty_record}, JOIN_START, REASON_START_UNSEEN},
     {"data of a superseded restore", {begun, third_cluster, earlier_nonce}, JOIN_ARCHIVE, REASON_ARCHIVE_REPLACED},
     {"data of a superseded restore, once the new cluster is recorded",
      {begun_by_another, recorded, third_cluster, earlier_nonce},
