@@ -1,5 +1,6 @@
 """The volumes of a quorum are intact. A rescue proceeds if their members form no quorum, and only then."""
 import json
+import shutil
 import time
 
 import pytest
@@ -118,6 +119,22 @@ def test_a_quorum_that_rejects_the_certificate_of_every_agent_is_not_rescued(bed
         assert west.kubectl.usher("rescue", "--yes").outcome == (3, "rescue-not-needed")
         assert json.loads(west.exec(pods[0], "rescue", "--output=json").stdout)["reason"] == "rescue-not-needed"
     assert not log_of(pods[0], "restore-advice")
+    put(pods[0], "accepted")
+
+
+def test_a_quorum_that_cannot_load_its_server_key_is_not_rescued(bed, deploy):
+    authority = Authority(bed.folder, "ours")
+    pods = tls_set(bed, authority, 2, authority.client())
+    west = deploy(pods).start()
+    put_on_disk(pods, "kept")
+    shutil.copy(authority.folder / "ca.key", authority.folder / "server.key")
+    for pod in pods:  # their open connections would keep working
+        pod.sidecar.kill()
+        pod.sidecar = None
+    wait_until(lambda: all(map(reports_its_volume, pods)), "the agents report their volumes, as in an outage")
+
+    with nothing_changes(west):
+        assert west.kubectl.usher("rescue", "--yes").outcome == (3, "rescue-not-needed")
     put(pods[0], "accepted")
 
 

@@ -14,7 +14,8 @@
       "the agent cannot verify etcd's server certificate",                                                             \
       "if etcd runs with --auto-tls, its certificate is self-signed and has no CA: give it one from a CA "             \
       "(docs/tls.md). Otherwise set --cacert to the CA that signed etcd's server certificate, and check that the "     \
-      "certificate includes the host name or IP address in the URL")                                                   \
+      "certificate includes the host name or IP address in the URL. The TLS alert \"internal error\" means that etcd " \
+      "cannot load its certificate and key: correct them before you restart it")                                       \
     X(804, ACCESS_OUR_CERTIFICATE, "we-are-not-trusted", "J15", "etcd rejects the agent's client certificate",         \
       "set --cert and --key to a certificate signed by a CA in etcd's --trusted-ca-file, which etcd reads only at "    \
       "startup. If you replaced the CA: restore the previous certificates, put both CAs in that file, restart the "    \
