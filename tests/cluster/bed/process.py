@@ -20,7 +20,7 @@ class Process:
         self.log = log
         with open(log, "ab") as out:
             self.popen = subprocess.Popen([*DIE_WITH_PARENT, *(str(arg) for arg in args)], stdin=subprocess.DEVNULL, stdout=out, stderr=out,
-                                          env={"PATH": os.environ["PATH"], **(THRIFTY_GO if IS_SAMPLE else {}), **env})
+                                          env={"PATH": os.environ["PATH"], **(THRIFTY_GO if IS_CROWDED else {}), **env})
 
     @property
     def is_running(self):
