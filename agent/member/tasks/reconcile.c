@@ -254,13 +254,14 @@ static void update_record(struct reconcile_memory *memory, const struct iteratio
 }
 
 /* The returning members of a replaced cluster wait only briefly for an emptied record (R0c). */
-static void notice_emptied_record(struct reconcile_memory *memory, const struct iteration *iteration)
+static void keep_record(struct reconcile_memory *memory, const struct iteration *iteration)
 {
-    bool is_empty = iteration->usher->record.state == RECORD_EMPTY;
+    const struct set_record *record = &iteration->usher->record;
 
-    if (is_empty && !memory->was_record_empty)
+    if (record->state == RECORD_EMPTY && !memory->was_record_empty)
         iteration_update_record_at(iteration, 0);
-    memory->was_record_empty = is_empty;
+    update_record(memory, iteration);
+    memory->was_record_empty = record->state == RECORD_EMPTY;
 }
 
 static void keep_archives(struct reconcile_memory *memory, const struct iteration *iteration)
@@ -328,8 +329,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
         memory->list_digest = digest;
         iteration_update_record_at(iteration, 0);
     }
-    notice_emptied_record(memory, iteration);
-    update_record(memory, iteration);
+    keep_record(memory, iteration);
     keep_archives(memory, iteration);
     discard_restore(memory, iteration);
 }
