@@ -331,9 +331,10 @@ def test_the_fetch_for_a_permit_does_not_take_a_rehearsals_data(bed, deploy):
     production = start_production(bed, deploy)
     own = Cluster.of(production.pods[0]).id
     write_and_save(production, start_from_backup(bed, deploy, production, "staging"), "test-data")
-    refused = fetch()
-    assert refused.returncode == 1 and "--from-cluster" in refused.stderr
-    write_and_save(production, production, "later")
+    for key in "may-be-an-old-write", "provably-later":
+        refused = fetch()
+        assert refused.returncode == 1 and "--from-cluster" in refused.stderr
+        write_and_save(production, production, key)
     assert json.loads(fetch().stdout)["cluster"] == own
 
 
