@@ -148,13 +148,14 @@ static void note_unlisted(struct restore_run *run, const char *location, bool ha
 
 /* A cluster that was restored from a renamed file has no marker. Its backups are enough for the warning of a rescue. */
 static struct cluster_id find_recovery(const struct restore_run *run, const struct store *store,
-                                       const struct store_entry *latest)
+                                       const struct store_entry *latest, const struct timeline *timeline)
 {
     struct cluster_id ours = restore_target_cluster(&run->admin->usher.record);
 
     if (run->facts.mode == RESTORE_FROM_VOLUME && !latest->is_copy && cluster_id_differs(latest->name.cluster, ours))
         return latest->name.cluster;
-    return lineage_possible_recovery(store_listed_lineage(store), ours);
+    return lineage_possible_recovery(store_listed_lineage(store), ours,
+                                     timeline_extent_of(timeline, ours).has_segments);
 }
 
 /* A recovery and a rehearsal look the same, and a rescue must not depend on the backup location. */
@@ -200,7 +201,7 @@ static bool list_location(struct restore_run *run, struct store *store, const ch
             highest = &entries[i];
     }
     if (count > 0)
-        note_recovery(run, find_recovery(run, store, &entries[count - 1]), location);
+        note_recovery(run, find_recovery(run, store, &entries[count - 1], &timeline), location);
     add_backup(run, newest);
     add_backup(run, highest);
     add_changes(run, &timeline, location);

@@ -137,11 +137,15 @@ def test_neither_a_backlog_nor_an_ended_lease_makes_a_returned_site_the_last_wri
     call(pod.client, "/v3/lease/revoke", {"ID": lease})
     await_backup([pod], backlog + 1)
     assert write(bed, lost.folder)["reason"] == "snapshot-ambiguous"
+    assert lost.exec(pod, "snapshot", lost.location).returncode == 0
+    snapshot = snapshots_of(lost.folder, pod)[-1]
     lost.lose_nodes(pod)
     lost.replace_volumes(pod)
     wait_until(lambda: pod.probe("/status?own")[1], "the agent responds")
     refused = lost.kubectl.usher("restore", "--from", lost.location, "--yes")
     assert refused.code == 3 and "late uploads" in refused.output, refused.output
+    refused = lost.kubectl.usher("restore", "--from", f"file:{snapshot}", "--yes")
+    assert refused.code == 3 and "for a recovery" in refused.output, refused.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", lost.record["cluster-id"], "--yes").outcome == COMPLETE
     await_backup([pod])
     await_backup([pod], put(pod, "from-a-client"))
@@ -301,7 +305,8 @@ def test_a_site_that_returns_without_its_volumes_asks_about_its_recovery(bed, de
         refused = lost.kubectl.usher("restore", "--yes", "--from", *source)
         assert refused.code == 3 and "for a recovery" in refused.output and recovery in refused.output, refused.output
     unordered = lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--yes")
-    assert unordered.outcome == (3, "restore-older") and "may have later writes" in unordered.output and "the newest is" not in unordered.output, unordered.output
+    assert unordered.outcome == (3, "restore-older"), unordered.output
+    assert "may have later writes" in unordered.output and "the newest is" not in unordered.output, unordered.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--allow-older", "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(lost.pods[0].client)
 

@@ -80,7 +80,7 @@ static bool confirm_own(struct backup *backup, struct usher_error *err)
 
     if (!backup->request.may_be_given_up || !lineage_reads_own_to_end(head, &store->reader, until_s))
         return true;
-    if (!head->is_continued && !cluster_id_is_known(lineage_possible_recovery(store->lineage, head->id)))
+    if (!head->is_continued && !cluster_id_is_known(lineage_possible_recovery(store->lineage, head->id, false)))
         return confirm_parent(backup, lineage_copies_changed_s(store->lineage, head), err);
     store_ask_for_cluster(store, (struct cluster_id){0}, err);
     return usher_error_seen(err,

@@ -365,13 +365,14 @@ struct lineage_choice lineage_choose(const struct lineage *lineage, struct linea
 }
 
 /* A lost site that has run again is no longer continued, so it must prove that it has the last change. */
-struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struct cluster_id cluster)
+struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struct cluster_id cluster,
+                                            bool has_unread_segments)
 {
     const struct lineage_cluster *own = lineage_find(lineage, cluster), *latest = NULL;
 
     for (size_t i = 0; own != NULL && i < lineage->count; i++) {
         const struct lineage_cluster *other = &lineage->of[i];
-        bool may_be_later = other->is_copy && other->changed_by_s >= own->changed_after_s;
+        bool may_be_later = other->is_copy && (has_unread_segments || other->changed_by_s >= own->changed_after_s);
 
         if (other == own || !lineage_is_head(other) || !comes_from(lineage, other, own))
             continue;

@@ -102,8 +102,10 @@ struct lineage_choice {
 
 struct lineage_choice lineage_choose(const struct lineage *lineage, struct lineage_reader reader);
 /* Returns the cluster that was restored from this one, and has continued it or may have a later change; 0 = none. A
- * rehearsal looks the same. `lineage` may be NULL. */
-struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struct cluster_id cluster);
+ * rehearsal looks the same. Segments that the caller does not read may be late uploads, so every copy counts then.
+ * `lineage` may be NULL. */
+struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struct cluster_id cluster,
+                                            bool has_unread_segments);
 /* The time of the last change of any copy of `original`; 0 = it has no copy. */
 int64_t lineage_copies_changed_s(const struct lineage *lineage, const struct lineage_cluster *original);
 /* True if the reader takes its own history to the end without naming it. A lost site that returns would then drop the
