@@ -217,7 +217,7 @@ static enum http_rejection rejection_of(CURLcode result, const char *problem)
         (strstr(problem, "certificate") != NULL || strstr(problem, "unknown ca") != NULL))
         return HTTP_CLIENT_REJECTED;
     /* etcd loads its certificate and key for each handshake, and sends this alert if that fails. */
-    if (strstr(problem, "alert internal error") != NULL)
+    if (result == CURLE_SSL_CONNECT_ERROR && strstr(problem, "alert internal error") != NULL)
         return HTTP_SERVER_UNTRUSTED;
     return HTTP_REJECTION_UNKNOWN;
 }
