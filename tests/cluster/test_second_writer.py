@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 
@@ -11,7 +12,7 @@ from bed.bed import USHER
 from bed.client import read_keys
 from bed.process import wait_until
 from bed.releases import programs_of
-from bed.restore import COMPLETE, Cluster, deploy_fixture, log_of, put, put_on_disk  # noqa: F401
+from bed.restore import COMPLETE, Cluster, deploy_fixture, log_of, printed_command, put, put_on_disk  # noqa: F401
 from history_workload import b64, restored
 from s3_server import KEY, WRITER, Refusal
 from test_backup_histories import next_second, write
@@ -371,3 +372,18 @@ def test_an_empty_reinstall_at_a_fork_advises_no_single_snapshot(bed, deploy):
     assert "--from-cluster" in warning and ".db" not in warning
     assert empty.kubectl.usher("restore", "--from", lost.location, "--from-cluster", recovery, "--yes").outcome == COMPLETE
     assert "after-the-recovery" in read_keys(empty.pods[0].client)
+
+
+@pytest.mark.one_version
+def test_an_empty_reinstall_does_not_advise_a_late_snapshot_of_a_replaced_cluster(bed, deploy):
+    site = start_production(bed, deploy)
+    replaced = snapshots_of(site.folder, site.pods[0])[-1]
+    assert site.kubectl.usher("restore", "--from", site.location, "--yes").outcome == COMPLETE
+    write_and_save(site, site, "after-the-restore")
+    site.scale_to_zero()
+    shutil.copy(replaced, replaced.with_name(re.sub(r"\d{8}T\d{6}Z", f"{next_second():%Y%m%dT%H%M%SZ}", replaced.name)))
+
+    empty = deploy(bed.set(1, "reinstalled"), env=site.values).start()
+    failure = wait_until(lambda: json.loads(empty.pods[0].probe("/status?own")[1])["snapshots"]["failure"], "the location is reported")
+    assert empty.kubectl.usher(*printed_command(failure), "--yes").outcome == COMPLETE
+    assert "after-the-restore" in read_keys(empty.pods[0].client)

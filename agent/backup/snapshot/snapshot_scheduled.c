@@ -63,13 +63,26 @@ static void describe_fork(struct scheduled_run *run, const struct location_facts
                                 "(chart: snapshots.to) to a location of its own");
 }
 
+/* The latest snapshot may be of a replaced cluster that has run again. Returns the head's instead, if it has one. */
+static size_t prefer_head(const struct lineage_cluster *head, const struct store_entry *entries, size_t count,
+                          size_t latest)
+{
+    if (head == NULL || cluster_id_equals(entries[latest].name.cluster, head->id))
+        return latest;
+    for (size_t i = count; i-- > 0;)
+        if (cluster_id_equals(entries[i].name.cluster, head->id) && entries[i].name.revision > EMPTY_REVISION)
+            return i;
+    return latest;
+}
+
 static bool judge(struct scheduled_run *run, const struct location_facts *facts, const struct store_entry *entries,
                   size_t count, const struct timeline *segments, struct usher_error *err)
 {
     struct snapshot_name *names = calloc(count + 1, sizeof *names);
     enum location_verdict verdict;
     size_t at = 0;
-    size_t histories = lineage_count_other_heads(store_listed_lineage(run->target->store), facts->cluster);
+    const struct lineage *lineage = store_listed_lineage(run->target->store);
+    size_t histories = lineage_count_other_heads(lineage, facts->cluster);
 
     if (names == NULL)
         return usher_error_set(err, "out of memory");
@@ -86,6 +99,7 @@ static bool judge(struct scheduled_run *run, const struct location_facts *facts,
         return true;
     message_set(&run->warning, "%s",
                 reason_sentence(verdict == LOCATION_SHARED ? REASON_STORE_SHARED : REASON_STORE_FOREIGN));
+    at = prefer_head(lineage_other_head(lineage, facts->cluster), entries, count, at);
     if (histories > 1)
         describe_fork(run, facts, histories);
     else
