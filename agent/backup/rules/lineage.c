@@ -364,6 +364,15 @@ struct lineage_choice lineage_choose(const struct lineage *lineage, struct linea
     return (struct lineage_choice){0};
 }
 
+/* A copy, or a cluster that has replaced `original` at another site. */
+static bool has_forked_from(const struct lineage *lineage, const struct lineage_cluster *other,
+                            const struct lineage_cluster *original)
+{
+    if (is_or_replaced(lineage, original, other))
+        return false;
+    return is_or_replaced(lineage, other, original) || (other->is_copy && comes_from(lineage, other, original));
+}
+
 /* A lost site that has run again is no longer continued, so it must prove that it has the last change. */
 struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struct cluster_id cluster,
                                             bool has_unread_segments)
@@ -372,7 +381,8 @@ struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struc
 
     for (size_t i = 0; own != NULL && i < lineage->count; i++) {
         const struct lineage_cluster *other = &lineage->of[i];
-        bool may_be_later = other->is_copy && (has_unread_segments || other->changed_by_s >= own->changed_after_s);
+        bool may_be_later = has_forked_from(lineage, other, own) &&
+                            (has_unread_segments || other->changed_by_s >= own->changed_after_s);
 
         if (other == own || !lineage_is_head(other) || !comes_from(lineage, other, own))
             continue;
@@ -387,7 +397,7 @@ int64_t lineage_copies_changed_s(const struct lineage *lineage, const struct lin
     int64_t last_s = 0;
 
     for (const struct lineage_cluster *other = lineage->of; other < lineage->of + lineage->count; other++)
-        if (other != original && lineage_is_head(other) && other->is_copy && comes_from(lineage, other, original))
+        if (lineage_is_head(other) && has_forked_from(lineage, other, original))
             last_s = later(last_s, other->changed_by_s);
     return last_s;
 }

@@ -245,6 +245,34 @@ static void marker_names_are_a_stored_format(void **state)
             fail_msg("%s was accepted", invalid[i]);
 }
 
+static void a_parent_must_prove_that_it_has_the_last_change(void **state)
+{
+    static const struct {
+        const char *what, *location;
+        bool has_unread_segments;
+        char recovery; /* of p; 0 = none */
+        int64_t changed_s;
+    } rows[] = {
+        {"it is continued", RECOVERED, false, 'r', 0},
+        {"its snapshot may have an old write", RECOVERED "p6@300", false, 'r', 201},
+        {"it has changed between two snapshots", RECOVERED "p6@300 p7@400", false, 0, 201},
+        {"the caller reads its later segment", RECOVERED "p+6@300", false, 0, 201},
+        {"that segment may be a late upload", RECOVERED "p+6@300", true, 'r', 201},
+        {"another site has replaced it", "p5@100 q=p q9@200 p+6@300", true, 'q', 200},
+        {"it has replaced the other", "q5@100 p=q p9@200 q+6@300", true, 0, 0},
+        {"the other is unrelated", "p5@100 q9@200", true, 0, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        list(rows[i].location);
+        if (lineage_possible_recovery(&lineage, id('p'), rows[i].has_unread_segments).value !=
+                id(rows[i].recovery).value ||
+            lineage_copies_changed_s(&lineage, lineage_find(&lineage, id('p'))) != rows[i].changed_s)
+            fail_msg("%s", rows[i].what);
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -255,6 +283,7 @@ int main(void)
         cmocka_unit_test(a_copy_is_a_cluster_whose_source_went_on),
         cmocka_unit_test(only_a_restore_gives_the_record_an_origin),
         cmocka_unit_test(the_record_has_the_revisions_of_the_last_restore),
+        cmocka_unit_test(a_parent_must_prove_that_it_has_the_last_change),
         cmocka_unit_test(marker_names_are_a_stored_format),
     };
     return cmocka_run_group_tests_name("lineage", tests, NULL, NULL);

@@ -106,7 +106,7 @@ struct lineage_choice lineage_choose(const struct lineage *lineage, struct linea
  * `lineage` may be NULL. */
 struct cluster_id lineage_possible_recovery(const struct lineage *lineage, struct cluster_id cluster,
                                             bool has_unread_segments);
-/* The time of the last change of any copy of `original`; 0 = it has no copy. */
+/* The time of the last change of any copy or replacement of `original`; 0 = it has none. */
 int64_t lineage_copies_changed_s(const struct lineage *lineage, const struct lineage_cluster *original);
 /* True if the reader takes its own history to the end without naming it. A lost site that returns would then drop the
  * writes of its recovery. `until_s` is the target: INT64_MAX = none, 0 = a revision. */
