@@ -14,7 +14,7 @@ class System:
         self.bin, self.checkout = folder / "bin", folder / "checkout"
         self.bin.mkdir()
         self.checkout.mkdir()
-        for name in ("Makefile", "agent", "charts", "include", "packaging", "tests"):
+        for name in ("Makefile", "agent", "charts", "docs", "include", "packaging", "tests"):
             (self.checkout / name).symlink_to(ROOT / name)
         shutil.copytree(ROOT / "plugin", self.checkout / "plugin", symlinks=True)
         self.link(*TOOLS)
