@@ -365,12 +365,12 @@ struct lineage_choice lineage_choose(const struct lineage *lineage, struct linea
 }
 
 /* A copy, or a cluster that has replaced `original` at another site. */
-static bool has_forked_from(const struct lineage *lineage, const struct lineage_cluster *other,
+static bool has_forked_from(const struct lineage *lineage, const struct lineage_cluster *head,
                             const struct lineage_cluster *original)
 {
-    if (is_or_replaced(lineage, original, other))
+    if (is_or_replaced(lineage, original, head))
         return false;
-    return is_or_replaced(lineage, other, original) || (other->is_copy && comes_from(lineage, other, original));
+    return is_or_replaced(lineage, head, original) || (head->is_copy && comes_from(lineage, head, original));
 }
 
 /* A lost site that has run again is no longer continued, so it must prove that it has the last change. */
