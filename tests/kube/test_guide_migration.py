@@ -1,4 +1,5 @@
 """docs/migrate-manually.md, typed as it stands: on two linked clusters, from both kinds of source, while a client writes."""
+import re
 import shlex
 import shutil
 from pathlib import Path
@@ -82,6 +83,14 @@ def under_usher(walk, west, before, domain):
                   [f"{west.scheme}://etcd-{number}.{domain}:2380" for number in range(3)], "the new names", 30)
 
 
+def delete_old_record_as_advised(walk, domain):
+    with pytest.raises(AssertionError, match="exit status 3"):
+        walk.run("2. Add the agent to the source / Your own StatefulSet", **{"PRESENT-DOMAIN": domain})
+    advice = re.search(r"has left its set record.* Delete it: (.*)", walk.said)
+    assert advice, walk.said
+    assert walk.shell(advice[1]).returncode == 0
+
+
 def stretch(walk, west, east):
     walk.run("3. Install the target")
     walk.run("4. Wait for six voters")
@@ -140,6 +149,7 @@ def test_from_a_set_of_ones_own(sides, tmp_path):
     walk.run("2. Add the agent to the source / Roll back a StatefulSet")
     west.wait_ready(3)
     assert west.ids() == before and "initContainers" not in west.pods()["etcd-0"]["spec"]
+    delete_old_record_as_advised(walk, domain)
     walk.run("2. Add the agent to the source / Your own StatefulSet", **{"PRESENT-DOMAIN": domain})
     under_usher(walk, west, before, domain)
 
