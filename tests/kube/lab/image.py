@@ -8,7 +8,7 @@ import shutil
 import tarfile
 from pathlib import Path
 
-from .machine import IS_SAMPLE, THRIFTY_GO, command
+from .machine import IS_CROWDED, THRIFTY_GO, command
 
 PATH = "/usr/local/bin:/usr/bin:/bin"
 ETCD_NAMES = "quay.io/coreos/etcd:v3.6.18 registry.k8s.io/etcd:3.6.18-0"
@@ -54,7 +54,7 @@ def make_image(name, files, entrypoint=(), user="", env=None, into=".", **more):
     for each in names:
         assert ":" in each.rsplit("/", 1)[-1] and not each.endswith(":latest"), f"{each} needs a tag other than latest"
     layer = layer_of(files)
-    environment = [f"{key}={value}" for key, value in (env or {"PATH": PATH, **(THRIFTY_GO if IS_SAMPLE else {})}).items()]
+    environment = [f"{key}={value}" for key, value in (env or {"PATH": PATH, **(THRIFTY_GO if IS_CROWDED else {})}).items()]
     config = json.dumps({
         "architecture": {"x86_64": "amd64", "aarch64": "arm64"}[os.uname().machine], "os": "linux",
         "config": {"Entrypoint": list(entrypoint), "User": user, "Env": environment, **more},

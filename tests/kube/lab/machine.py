@@ -13,7 +13,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 NAMESPACES = ("net", "mnt", "pid", "uts", "ipc")
 sys.path.insert(0, str(HERE.parents[1] / "cluster"))
-from bed.process import IS_SAMPLE, THRIFTY_GO, WaitExpired, wait_until  # noqa: E402, F401
+from bed.process import IS_CROWDED, IS_SAMPLE, THRIFTY_GO, WaitExpired, wait_until  # noqa: E402, F401
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
