@@ -41,7 +41,7 @@ def failed_writes(release, client):
 
 
 def test_the_go_client(release):
-    """On shared cores, a stopping etcd can reset a connection with a request on it: docs/performance.md has the rate."""
+    """On overloaded cores, a write can fail with a connection reset. The cause is unknown: docs/performance.md has the rate."""
     grow(release)
     scaled, deleted = failed_writes(release, go_client)
     assert len(scaled) <= 1 and not [error for error in scaled if "connection reset" not in error], scaled
