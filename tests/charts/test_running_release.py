@@ -90,9 +90,9 @@ def test_an_upgrade_changes_the_pods_only_together_with_the_agent(release, value
     pod = release.install(*(("-f", f"{old}/values-production.yaml") if values else ()), chart=old)
     assert hung_limit(pod) == (None, True)
     assert release.upgrade("--reuse-values") == pod
-    assert release.upgrade(*values, "--set", "auth.jwt.ttl=5m") == pod
+    assert release.upgrade(*values, "--set", "auth.jwt.ttl=5m,usher.image.tag=0.2.0") == pod
 
-    newer = release.upgrade(*values, "--set", "usher.image.tag=newer")
+    newer = release.upgrade(*values, "--reset-values")
 
     assert hung_limit(newer) == ("180s", False)
     assert uses_hook(newer) == uses_hook(pod) and newer["affinity"] == pod["affinity"] and not required_spread(newer)
