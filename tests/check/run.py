@@ -9,6 +9,7 @@ import subprocess
 import sys
 import threading
 import time
+from itertools import chain
 from pathlib import Path
 
 import ledger
@@ -136,11 +137,11 @@ class Check:
             thread.join()
 
     def run(self):
-        """Two suites run at a time. Those on pods need less CPU, so they come first, beside the suites that only compute."""
+        """Three suites run at a time, at most two of them on pods. They mostly wait, and the suites that only compute use the CPU that is left."""
         if len(self.reused) == len(self.suites) or not self.build("programs", PROGRAMS):
             return
-        queue = self.queue_of(Kind.QUICK, Kind.PODS, Kind.CLUSTER)
-        self.run_side_by_side(queue, queue, self.queue_of(Kind.COMPUTING))
+        pods, processes = self.queue_of(Kind.PODS), self.queue_of(Kind.QUICK, Kind.CLUSTER)
+        self.run_side_by_side(chain(pods, processes), chain(pods, processes), processes, self.queue_of(Kind.COMPUTING))
 
     def summarize(self, others):
         """Returns the exit status. `others` has the suites that were not asked for, under the target that runs them."""

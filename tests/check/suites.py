@@ -45,7 +45,7 @@ CHARTS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/cluster
 PODS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "tests/cluster/test_*",
                "tests/charts/test_*")
 
-# Two suites run at a time. Four workers in each keep two cores busy, and more only make etcd slower.
+# Three suites run at a time. Four workers in each keep two cores busy, and more only make etcd slower.
 ON_ETCD = "tests/run-pytest -n 4 --dist loadgroup"
 ON_PODS = "tests/run-pytest --durations=0 --durations-min=5"
 LONG_SCENARIO, OTHER_KUBERNETES = "tests/kube/test_long_scenario.py", "tests/kube/test_kubernetes_versions.py"
