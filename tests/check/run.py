@@ -137,11 +137,11 @@ class Check:
             thread.join()
 
     def run(self):
-        """Three suites run at a time, at most two of them on pods. They mostly wait, and the suites that only compute use the CPU that is left."""
+        """Three suites run at a time. Those on pods need the least CPU, so two of them come first, beside one that only computes."""
         if len(self.reused) == len(self.suites) or not self.build("programs", PROGRAMS):
             return
-        pods, processes = self.queue_of(Kind.PODS), self.queue_of(Kind.QUICK, Kind.CLUSTER)
-        self.run_side_by_side(chain(pods, processes), chain(pods, processes), processes, self.queue_of(Kind.COMPUTING))
+        pods, cluster, computing = self.queue_of(Kind.PODS), self.queue_of(Kind.CLUSTER), self.queue_of(Kind.QUICK, Kind.COMPUTING)
+        self.run_side_by_side(chain(pods, cluster), chain(pods, cluster), chain(computing, cluster))
 
     def summarize(self, others):
         """Returns the exit status. `others` has the suites that were not asked for, under the target that runs them."""
