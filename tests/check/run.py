@@ -20,6 +20,8 @@ BUILD_LIMIT_S = 5400
 # The kernel divides the CPU among sessions first, so `nice` alone is not enough.
 LOW_PRIORITY = "echo 10 2>/dev/null >/proc/self/autogroup; renice -n 10 $$ >/dev/null; "
 LOW_PRIORITY_LIMIT_S = 4 * 3600  # such a suite gets little CPU beside the scenarios on etcd
+# Go's runtime sleeps for 20 us at a time, and each wakeup is costly in a virtual machine. Timers that may expire 4 ms late halve the context switches.
+FEWER_WAKEUPS = "echo 4000000 2>/dev/null >/proc/self/timerslack_ns; chrt --batch --pid 0 $$; "
 PROGRAMS = "make -j2 all test-programs"
 TOOLS = {
     Kind.CLUSTER: "make cluster-tools",
@@ -97,7 +99,7 @@ class Check:
     def run_suite(self, suite):
         ledger.forget(suite)
         began = time.monotonic()
-        priority, limit_s = (LOW_PRIORITY, LOW_PRIORITY_LIMIT_S) if suite.kind == Kind.COMPUTING else ("", suite.limit_s)
+        priority, limit_s = (LOW_PRIORITY, LOW_PRIORITY_LIMIT_S) if suite.kind == Kind.COMPUTING else (FEWER_WAKEUPS, suite.limit_s)
         status = self.execute(suite.name, priority + suite.command, limit_s, **self.variables_of(suite))
         is_unchanged = ledger.fingerprint(suite) == self.inputs[suite.name]
         if not is_unchanged:
