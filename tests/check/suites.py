@@ -85,7 +85,6 @@ CHECK = {
         Suite("fault", Kind.CLUSTER, PROCESSES, f"USHER_FAULT_ALL=1 {ON_ETCD} -m 'not extended' tests/fault"),
         Suite("packages", Kind.CLUSTER, EVERYTHING, f"{ON_ETCD} -m 'not extended' tests/packages"),
     ],
-    **own_parts(Suite("scenario", Kind.PODS, PODS, f"{ON_PODS} {LONG_SCENARIO}")),
     **own_parts(Suite("lifecycle", Kind.PODS, PODS, f"{ON_PODS} {LIFECYCLE}")),
     "charts": [
         Suite("charts", Kind.PODS, CHARTS, "make test-charts"),
@@ -98,6 +97,7 @@ EXTENDED = own_parts(
     *split("matrix", 6, Kind.CLUSTER, PROCESSES_AND_PAGES, "USHER_PART", f"{ON_ETCD} -m extended tests/cluster"),
     Suite("fault-matrix", Kind.CLUSTER, EVERYTHING, f"USHER_FAULT_ALL=1 {ON_ETCD} -m extended tests/fault tests/packages"),
     Suite("soak", Kind.CLUSTER, PROCESSES, "USHER_SOAK_S=3300 tests/run-pytest tests/cluster/test_soak.py", limit_s=4200),
+    Suite("scenario", Kind.PODS, PODS, f"{ON_PODS} {LONG_SCENARIO}"),
     *split("kube-extended", 8, Kind.PODS, PODS, "USHER_KUBE_PART", f"{ON_PODS} -m extended {POD_TESTS}"),
     Suite("kubernetes-versions", Kind.PODS, PODS, f"{ON_PODS} {OTHER_KUBERNETES}", limit_s=7200),
     Suite("valgrind", Kind.COMPUTING, C_ONLY, "make -j2 valgrind"),
