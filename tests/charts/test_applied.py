@@ -13,6 +13,7 @@ from test_running_release import PRODUCTION, Release, required_spread
 CHANGES, = charts.read_yaml(Path(__file__).with_name("value-changes.yaml"))
 TOOLS = ("helm3", "helm4", "kubectl")
 RELEASED = "402abd4c"
+RELEASED_AGENT = ("--set", "usher.image.tag=0.2.0")  # another image would change the pods
 # Values that an upgrade cannot change, and values that do not affect the StatefulSet.
 NOT_CHANGED = ("nameOverride", "fullnameOverride", "podManagementPolicy", "persistence", "service", "join.deferStart", "join.copiedSecrets", "join.peerFrom",
                "scaledBy", "checkUpgrade", "extraObjects", "rbac", "serviceAccount.annotations", "tls.extraHosts", "tls.publishCa", "tls.certManager",
@@ -91,7 +92,7 @@ def released(api, tmp_path):
 def test_an_upgrade_from_the_released_chart_restarts_nothing(api, released, tool, words):
     deployment = Deployment(api, tool)
     before = deployment.apply({}, *words, chart=released)
-    assert [deployment.apply({}, *words), deployment.apply({}, *words)] == [before, before]
+    assert [deployment.apply({}, *words, *RELEASED_AGENT) for _ in range(2)] == [before, before]
 
 
 @pytest.mark.slow
@@ -101,7 +102,7 @@ def test_a_release_with_two_rules_for_nodes_keeps_the_required_one(api, released
     deployment.apply({"separateNodes": installed}, chart=released)
     before = deployment.apply({"separateNodes": "required"}, chart=released)
     assert required_spread(before["template"]["spec"]) == ["kubernetes.io/hostname"]
-    assert deployment.apply({"separateNodes": "auto"}) == before
+    assert deployment.apply({"separateNodes": "auto"}, *RELEASED_AGENT) == before
 
     deployment.apply({})
     assert "repeat this upgrade" in api.helm("get", "notes", "etcd", "-n", deployment.namespace)
