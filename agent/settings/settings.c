@@ -58,9 +58,16 @@ const char *setting_help(enum settings_command command, const struct setting *se
 
 size_t spelling_count(void) { return 2 * setting_count; }
 
+static const struct setting *setting_of_spelling(size_t i)
+{
+    return &settings_table[i < setting_count ? i : i - setting_count];
+}
+
 const char *spelling_at(size_t i)
 {
-    return i < setting_count ? settings_table[i].flag : settings_table[i - setting_count].alias;
+    const struct setting *setting = setting_of_spelling(i);
+
+    return i < setting_count ? setting->flag : setting->alias;
 }
 
 const struct setting *setting_find(const char *word)
@@ -70,7 +77,7 @@ const struct setting *setting_find(const char *word)
     for (size_t i = 0; i < spelling_count(); i++) {
         const char *flag = spelling_at(i);
         if (flag != NULL && strlen(flag) == length && strncmp(flag, word, length) == 0)
-            return &settings_table[i % setting_count];
+            return setting_of_spelling(i);
     }
     return NULL;
 }
@@ -213,7 +220,7 @@ static void unknown_flag(enum settings_command command, const char *word, const 
 static void take_flag(enum settings_command command, size_t spelling, const char *word, const char **out_value,
                       struct usher_error *problems)
 {
-    const struct setting *setting = &settings_table[spelling % setting_count];
+    const struct setting *setting = setting_of_spelling(spelling);
     const char *flag = spelling_at(spelling);
     bool has_equals = strchr(word, '=') != NULL;
 
@@ -252,7 +259,7 @@ static void read_flags(enum settings_command command, int argc, char *const argv
     int index = 0, found, reported = 0;
 
     for (size_t i = 0; i < spelling_count(); i++) {
-        bool is_switch = settings_table[i % setting_count].value_name == NULL;
+        bool is_switch = setting_of_spelling(i)->value_name == NULL;
         if (spelling_at(i) != NULL)
             *option++ =
                 (struct option){spelling_at(i), is_switch ? optional_argument : required_argument, NULL, (int)i + 256};
