@@ -95,7 +95,7 @@ def test_the_table_says_how_to_get_times_and_fewer_lines(start):
     assert "TIME" not in changes(etcd).stdout
     etcd.put(numbered(60), batch=1)
     text = changes(etcd).stdout
-    assert "etcd stores no times" in text and "--from=LOCATION" in text and "--deletes" in text
+    assert "only a continuous backup has times" in text and "--from LOCATION" in text and "--deletes" in text
     assert "--deletes" not in changes(etcd, "--to-revision=5").stdout
     etcd.delete(b"/app/")
     assert "--deletes" not in changes(etcd, "--deletes", "--keys").stdout
