@@ -12,6 +12,7 @@ import pytest
 from bed import Bed
 from bed.network import is_possible
 from bed.process import IS_SAMPLE, wait_until
+from bed.selection import ROTATION
 from bed.waits import assert_eventually
 from twin import comparison, connectivity, control_plane, credentials, resources  # noqa: F401 (they register their kinds)
 from twin.cluster import Cluster
@@ -21,6 +22,14 @@ pytestmark = [pytest.mark.slow, pytest.mark.always_in_ci, pytest.mark.skipif(not
 
 SEED = os.environ.get("USHER_SEED") or os.environ.get("USHER_ROTATION", "0")
 SAMPLE = ["server_certificate_with_wrong_key", "dns_records_absent_and_pod_restarts"]  # neither depends on how fast a pod starts
+TURNS = 5  # has no factor in common with the number of etcd versions, so each kind meets them all
+
+
+def kinds_in_turn():
+    """A kind needs two clusters for over a minute, so each rotation leaves most kinds to `make check-extended`."""
+    if ROTATION is None:
+        return list(KINDS)
+    return [pytest.param(name, marks=pytest.mark.extended if number % TURNS else ()) for number, name in enumerate(KINDS, int(ROTATION))]
 
 
 @pytest.fixture
@@ -39,7 +48,7 @@ def on_both(twins):
         yield lambda action, pair: list(pool.map(action, pair))
 
 
-@pytest.mark.parametrize("name", SAMPLE if IS_SAMPLE else KINDS)
+@pytest.mark.parametrize("name", SAMPLE if IS_SAMPLE else kinds_in_turn())
 def test_no_worse_off(twins, on_both, name):
     kind, (ours, plain) = KINDS[name], twins
     for step in (kind.prepare, Cluster.start, Cluster.start_application):

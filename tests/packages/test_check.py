@@ -231,13 +231,20 @@ def test_the_two_targets_together_run_each_test_once(suites, folder, names):
 
 @pytest.mark.slow
 def test_four_rotations_cover_every_version_of_every_scenario():
-    command = "tests/run-pytest tests/cluster tests/fault"
+    command = "tests/run-pytest tests/cluster tests/fault --ignore=tests/cluster/test_twin.py"
     runs = [collect(f"{command} -m 'not extended'", USHER_ROTATION=str(rotation)) for rotation in range(5, 9)]
     everything = collect(command, USHER_VERSIONS="3.4,3.5,3.6,3.7")
     assert set().union(*runs) == set(everything)
     for run in runs:
         assert {test.partition("[")[0] for test in run} == {test.partition("[")[0] for test in everything}
         assert len(run) < len(everything) / 2
+
+
+@pytest.mark.slow
+def test_five_rotations_run_each_kind_of_the_twin_test_once():
+    command = "USHER_VERSIONS=3.6 tests/run-pytest tests/cluster/test_twin.py"
+    chosen = [test for rotation in range(5) for test in collect(f"{command} -m 'not extended'", USHER_ROTATION=str(rotation))]
+    assert sorted(chosen) == sorted(collect(command))
 
 
 @pytest.mark.parametrize("column, folder", enumerate(["cluster", "kube", "charts"], 2))
