@@ -75,7 +75,7 @@ def test_separate_nodes_can_be_changed(api):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("tool", TOOLS)
+@pytest.mark.parametrize("tool", [pytest.param(tool, marks=() if tool == "helm3" else pytest.mark.extended) for tool in TOOLS])
 @pytest.mark.parametrize("group", CHANGES)
 def test_an_upgrade_equals_a_fresh_install(api, group, tool):
     assert_changes_apply(api, tool, CHANGES[group])

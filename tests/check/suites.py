@@ -87,7 +87,7 @@ CHECK = {
     ],
     **own_parts(Suite("lifecycle", Kind.PODS, PODS, f"{ON_PODS} {LIFECYCLE}")),
     "charts": [
-        Suite("charts", Kind.PODS, CHARTS, "make test-charts"),
+        Suite("charts", Kind.PODS, CHARTS, "make test-charts CHARTS=\"--durations=10 -m 'not extended'\""),
         Suite("guides-covered", Kind.PODS, EVERYTHING, f"{ON_PODS} {GUIDES_COVERED}"),
     ],
     **own_parts(*split("kube", 8, Kind.PODS, PODS, "USHER_KUBE_PART", f"{ON_PODS} -m 'not extended' {POD_TESTS}")),
@@ -98,6 +98,7 @@ EXTENDED = own_parts(
     Suite("fault-matrix", Kind.CLUSTER, EVERYTHING, f"USHER_FAULT_ALL=1 {ON_ETCD} -m extended tests/fault tests/packages"),
     Suite("soak", Kind.CLUSTER, PROCESSES, "USHER_SOAK_S=3300 tests/run-pytest tests/cluster/test_soak.py", limit_s=4200),
     Suite("scenario", Kind.PODS, PODS, f"{ON_PODS} {LONG_SCENARIO}"),
+    Suite("charts-extended", Kind.PODS, CHARTS, "make test-charts CHARTS='-m extended'"),
     *split("kube-extended", 8, Kind.PODS, PODS, "USHER_KUBE_PART", f"{ON_PODS} -m extended {POD_TESTS}"),
     Suite("kubernetes-versions", Kind.PODS, PODS, f"{ON_PODS} {OTHER_KUBERNETES}", limit_s=7200),
     Suite("valgrind", Kind.COMPUTING, C_ONLY, "make -j2 valgrind"),
