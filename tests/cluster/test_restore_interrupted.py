@@ -286,3 +286,21 @@ def test_a_restore_is_undone_from_the_archive(bed, deploy):
     assert undone.returncode == 0, undone.stderr
     assert_replaced(mistaken, pods, has=["kept", "later"], lacks=["accepted"])
     assert all(len(archives_of(pod)) == 2 and is_archived(pod, "later") for pod in pods)
+
+
+def test_a_database_that_looks_like_a_truncated_snapshot_is_recognized_by_its_path(bed, deploy):
+    """After an empty commit, a database without preallocated space equals a snapshot without its checksum."""
+    pods = bed.set(1)
+    west, snapshot, original = start_with_snapshot(deploy, pods)
+    content, database = Path(snapshot).read_bytes()[:-32], bed.folder / "archive/member/snap/db"
+    database.parent.mkdir(parents=True)
+    for path, refused in (database.with_name("other"), content), (database, content[:-4096]):
+        path.write_bytes(refused)
+        done = west.exec(pods[0], "restore", path, "--yes")
+        assert done.returncode == 3 and b"truncated" in done.stderr, done
+
+    database.write_bytes(content)
+    done = west.exec(pods[0], "restore", database, "--yes")
+
+    assert done.returncode == 0, done.stderr
+    assert_replaced(original, pods, has=["kept"], lacks=["later"])

@@ -91,7 +91,7 @@ void bare_database_add(struct bare_database *file, const void *piece, size_t byt
 
 /* A snapshot is written by bbolt's Tx.WriteTo, which emits one meta twice, the second time with the previous
  * transaction ID, and stops at the last page in use. A live database has such metas only after an empty commit, and
- * then ends in preallocated zeros. */
+ * then usually ends in preallocated zeros. Without them, only its path tells it from a snapshot. */
 static bool was_snapshot(const struct bare_database *file)
 {
     static const unsigned char zeros[BARE_TAIL_BYTES];
@@ -109,5 +109,5 @@ bool bare_database_detected(const struct bare_database *file)
     /* etcd recognizes a file with a checksum by its size modulo 512. */
     return format_detect(file->metas[0], BARE_META_BYTES)->kind == FORMAT_BBOLT && page > 0 &&
            page % PAGE_MIN_BYTES == 0 && file->bytes % page == 0 && file->bytes / page >= page_count(file, newest) &&
-           !was_snapshot(file);
+           (file->is_in_data_dir || !was_snapshot(file));
 }

@@ -49,11 +49,20 @@ static bool take_unpacked(void *self, const void *piece, size_t bytes, struct us
     return snapshot_checksum_add(&reader->sum, piece, bytes, err) && save(reader, piece, bytes, err);
 }
 
+static bool is_in_data_dir(const char *name)
+{
+    static const char suffix[] = "/member/snap/db";
+    size_t length = strlen(name);
+
+    return length >= strlen(suffix) && strcmp(name + length - strlen(suffix), suffix) == 0;
+}
+
 bool snapshot_reader_begin(struct snapshot_reader *reader, const char *name, const char *key_file,
                            const struct store_limits *limits, const char *path, struct usher_error *err)
 {
     *reader = (struct snapshot_reader){
         .name = name, .result.reason = REASON_STORE_UNREADABLE, .file = {.fd = -1, .directory = -1}};
+    reader->bare.is_in_data_dir = is_in_data_dir(name);
     reader->unpack = unpack_new(name, limits, (struct byte_sink){reader, take_unpacked});
     reader->age = age_reader_new(&(struct age_source){name, false, key_file, limits},
                                  (struct byte_sink){reader->unpack, unpack_add});

@@ -44,8 +44,9 @@ uint64_t format_number(const unsigned char *at, size_t bytes);
 /* Tells a bare database (a copy of member/snap/db, never checksummed) from a snapshot that lost its checksum. */
 enum { BARE_META_BYTES = 80, BARE_TAIL_BYTES = 32 };
 
-/* Starts zeroed. */
+/* Starts zeroed, except for is_in_data_dir. */
 struct bare_database {
+    bool is_in_data_dir; /* its path ends in member/snap/db */
     uint64_t bytes;
     unsigned char metas[2][BARE_META_BYTES]; /* the start of bbolt's two meta pages */
     unsigned char tail[BARE_TAIL_BYTES];     /* what follows the last page in use */
@@ -54,5 +55,5 @@ struct bare_database {
 /* Observes the next piece of the file. */
 void bare_database_add(struct bare_database *file, const void *piece, size_t bytes);
 /* After the last piece, returns true for a bbolt file that has only complete pages, contains every page in use, and did
- * not come from etcd's Snapshot call. */
+ * not come from etcd's Snapshot call. Where the contents allow both origins, is_in_data_dir decides. */
 bool bare_database_detected(const struct bare_database *file);
