@@ -62,6 +62,7 @@ def test_backup_retention_and_restore(bed, ceph, bucket):
     location, (pod,) = f"s3://{bucket}/etcd", bed.set(1, leave="asked")
     pod.env_extra |= {**SETTINGS, "USHER_SNAPSHOT_TO": location, **ceph.env(KEY)}
     await_backup([pod.start_and_wait()])
+    await_state([pod], "verified")  # a check that found no snapshot would cause a new one, and the next is 30 s away
     cluster, endpoint, names = f"{Cluster.of(pod).id:0>16}", f"--endpoints=http://{pod.client}", []
     for first in run(location, "--list")["snapshots"]:
         ceph.request("DELETE", first["place"].removeprefix("s3://"))
