@@ -62,7 +62,7 @@ def own_parts(*suites):
     return {suite.name: [suite] for suite in suites}
 
 
-CLUSTER = split("cluster", 6, Kind.CLUSTER, PROCESSES, "USHER_PART", f"{ON_ETCD} --durations=10 -m 'not extended and not guide' tests/cluster")
+CLUSTER = split("cluster", 8, Kind.CLUSTER, PROCESSES, "USHER_PART", f"{ON_ETCD} --durations=10 -m 'not extended and not guide' tests/cluster")
 
 # Within a kind, suites start in this order. The long ones come first, so that no suite finishes alone.
 CHECK = {
@@ -80,11 +80,11 @@ CHECK = {
         Suite("lint", Kind.COMPUTING, EVERYTHING, "make lint"),  # last, because it can use both cores when the other suites have ended
     ],
     **own_parts(*CLUSTER),
-    **own_parts(Suite("guides", Kind.CLUSTER, PROCESSES_AND_PAGES + without(*NOT_GUIDES), f"{ON_ETCD} -m 'guide and not extended' tests/cluster")),
     "fault": [
-        Suite("fault", Kind.CLUSTER, PROCESSES, f"USHER_FAULT_ALL=1 {ON_ETCD} -m 'not extended' tests/fault"),
         Suite("packages", Kind.CLUSTER, EVERYTHING, f"{ON_ETCD} -m 'not extended' tests/packages"),
+        Suite("fault", Kind.CLUSTER, PROCESSES, f"USHER_FAULT_ALL=1 {ON_ETCD} -m 'not extended' tests/fault"),
     ],
+    **own_parts(Suite("guides", Kind.CLUSTER, PROCESSES_AND_PAGES + without(*NOT_GUIDES), f"{ON_ETCD} -m 'guide and not extended' tests/cluster")),
     **own_parts(Suite("lifecycle", Kind.PODS, PODS, f"{ON_PODS} {LIFECYCLE}")),
     "charts": [
         Suite("charts", Kind.PODS, CHARTS, "make test-charts CHARTS=\"--durations=10 -m 'not extended'\""),
