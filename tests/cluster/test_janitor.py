@@ -39,6 +39,7 @@ def test_the_janitor(bed):
     east[0].kill()
     wait_until(lambda: members(west) == 3, "the janitor took the dead one out", AFTER * 2)
     assert time.monotonic() - died_at > AFTER
+    wait_until(lambda: said(west, "was removed: "), "the agent logs the removal")
     removed = [line for line in said(west, "was removed: ") if "janitor-remove" in line]
     assert len(removed) == 1 and f"{gone:x}" in removed[0]
     leader = leader_of(west)

@@ -118,7 +118,7 @@ def test_a_dead_node_goes_first(bed, api):
     api.delete(pods[2])
     api.end(pods[1])
     bed.check(pods[:1], writer)
-    assert "GhostRemoved" in api.events
+    wait_until(lambda: "GhostRemoved" in api.events, "the agent reports the removal")
 
 
 def hide_from_agent(bed, pod, hidden):

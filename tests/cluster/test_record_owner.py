@@ -101,7 +101,7 @@ def test_a_copy_leaves_the_original_alone(bed, install, copy_of, namespace, volu
     production = await_owner(install(bed.set(3, "production")))
     copy = start_held(copy_of(production, namespace, volumes), "foreign-record")
     assert_original_is_untouched(production, copy, "foreign-record")
-    assert "JoinRefused" in copy.api.events
+    wait_until(lambda: "JoinRefused" in copy.api.events, "the agent reports the refusal")
     assert b"foreign-record" in copy.exec(copy.pods[0], "explain", copy.pods[0].plan / "facts.json").stdout
 
 
