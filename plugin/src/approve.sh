@@ -108,8 +108,9 @@ await_permit_use() {
     done
     [ -z "$found" ] || permit_lines "$found" | grep -xF "$permit" >/dev/null ||
         fail "the permit is no longer in the set record, but $subject has not confirmed that it used it. Check the cluster: $(own_set_command status)" 4
-    edit_permits remove || fail "$subject has not used the permit, and it could not be withdrawn. $state"
-    fail "$subject has not used the permit within $limit s, so it was withdrawn. See its log: $(printed_kubectl target logs "$subject" --all-containers --tail=3)" 4
+    # A permit that remains proves nothing: the pod may have taken the step, and then failed to write the set record.
+    edit_permits remove || fail "$subject has not confirmed that it used the permit, and it could not be withdrawn. $state"
+    fail "$subject has not confirmed within $limit s that it used the permit, so it was withdrawn. Its log shows whether it took the step: $(printed_kubectl target logs "$subject" --all-containers --tail=30)" 4
 }
 
 approve_command() {
