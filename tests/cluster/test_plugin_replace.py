@@ -190,6 +190,36 @@ def test_approve_does_not_answer_a_question_that_an_outage_has_withdrawn(bed, in
     assert "permit" not in west.record
 
 
+def fail_permit_removals(api, code):
+    """Answers an agent's first two attempts to remove each permit with this status code. Returns a list that gets the permit of each."""
+    store, failed = api._store, []
+
+    def store_or_fail(config_map):
+        permit = api.stateful_set.record.get("permit")
+        if not permit or config_map["data"].get("permit") or failed.count(permit) == 2:
+            return store(config_map)
+        failed.append(permit)
+        return code, {"kind": "Status", "code": code}
+    api._store = store_or_fail
+    return failed
+
+
+@pytest.mark.slow
+def test_approve_does_not_take_a_remaining_permit_for_an_unused_one(bed, install):
+    pods = bed.set(2)
+    west = install(pods, env={"USHER_STALE_DATA": "refuse"})
+    put(pods[0], "kept")
+    before = members(pods[0])
+    assert west.kubectl.usher("replace", "etcd-1", "-y").code == 3
+    fail_permit_removals(west.api, 500)
+
+    done = west.kubectl.usher("approve", "etcd-1", "-y")
+
+    assert done.code == 4 and "has not confirmed" in done.output and not west.record.get("permit")
+    assert west.kubectl.usher("replace", "etcd-1", "--wait").code == 0
+    assert_replaced(west, pods[1], before)
+
+
 @pytest.mark.slow
 def test_approve_for_damaged_data(bed, install):
     """The sidecar asks this question after etcd has failed to start, outside the join table."""
@@ -201,6 +231,7 @@ def test_approve_for_damaged_data(bed, install):
     database = pods[2].data / "member/snap/db"
     database.write_bytes(bytes(database.stat().st_size))
     west.return_nodes(pods[2])
+    conflicts = fail_permit_removals(west.api, 409)  # as when the other agents record the membership change first
     for _ in range(2):  # archive=, and then replace= for the member of the empty volume
         wait_until(lambda: b'"permit":"' in west.exec(pods[2], "question").stdout, "the pod asks", 120, every=1)
         done = west.kubectl.usher("approve", "etcd-2", "-y")
@@ -208,3 +239,4 @@ def test_approve_for_damaged_data(bed, install):
     assert west.kubectl.usher("replace", "etcd-2", "--wait").code == 0
     assert_replaced(west, pods[2], before)
     assert not west.record.get("permit")
+    assert len(conflicts) == 4

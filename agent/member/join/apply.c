@@ -254,7 +254,7 @@ static enum apply_result apply_archive_or_delete(struct usher *usher, const stru
         message_set(&message, "archived the old data in %s", path);
         usher_warn(usher, decision->reason, "StaleDataArchived", &message);
     }
-    if (permit->kind != PERMIT_UNKNOWN && !names_slot && !apply_drop_permit(usher, permit, err))
+    if (permit->kind != PERMIT_UNKNOWN && !names_slot && !apply_drop_used_permit(usher, permit, err))
         log_failure(LOG_LEVEL_WARN, err, "cannot remove the used permit (harmless: the data that it names is gone)");
     return APPLY_DONE;
 }
@@ -303,7 +303,7 @@ static enum apply_result apply_action(struct usher *usher, const struct join_dec
     case JOIN_REMOVE:
         result = apply_remove(usher, decision->target, out_again_in_ms, err);
         if (result == APPLY_DONE && decision->used_permit.kind != PERMIT_UNKNOWN &&
-            !apply_drop_permit(usher, &decision->used_permit, err))
+            !apply_drop_used_permit(usher, &decision->used_permit, err))
             log_failure(LOG_LEVEL_WARN, err,
                         "cannot remove the used permit (harmless: the member that it names is gone)");
         return result;

@@ -18,6 +18,9 @@
 #include "usher/volume/snapshot_file.h"
 #include "usher/volume/wal_header.h"
 
+/* A conflict means that another agent has written, and after a membership change each of them may do so. */
+enum { PERMIT_REMOVAL_ATTEMPTS = 8 };
+
 /* Edits go to a copy, so that an unwritten change is never taken for the stored record. */
 struct set_record *apply_record_edit(struct usher *usher)
 {
@@ -25,21 +28,27 @@ struct set_record *apply_record_edit(struct usher *usher)
     return &usher->edited;
 }
 
-/* Writes the edited copy. */
-bool apply_record_swap(struct usher *usher, struct deadline deadline, struct usher_error *err)
+static bool write_edited(struct usher *usher, struct deadline deadline, bool *out_is_conflict, struct usher_error *err)
 {
     struct deadline by = deadline_earlier(deadline, usher_deadline(usher, RECORD_SWAP_MS));
-    bool is_conflict = false;
 
+    *out_is_conflict = false;
     observe_expire_record(usher); /* whatever the outcome, read it again before the next decision */
-    if (usher->record_store.swap(usher->record_store.self, &usher->edited, by, &is_conflict, err)) {
+    if (usher->record_store.swap(usher->record_store.self, &usher->edited, by, out_is_conflict, err)) {
         usher->record = usher->edited;
         usher->counters.record_writes++;
         return true;
     }
-    if (is_conflict)
+    if (*out_is_conflict)
         return usher_error_set(err, "the set record was modified concurrently");
     return usher_error_wrap(err, "cannot write the set record");
+}
+
+bool apply_record_swap(struct usher *usher, struct deadline deadline, struct usher_error *err)
+{
+    bool is_conflict;
+
+    return write_edited(usher, deadline, &is_conflict, err);
 }
 
 static bool record_is_unreadable(const struct usher *usher, struct usher_error *err)
@@ -134,16 +143,34 @@ static bool drop_from_file(struct usher *usher, const struct permit *permit, str
     return is_done;
 }
 
+static bool drop_from_record(struct usher *usher, const struct permit *permit, int attempts, struct usher_error *err)
+{
+    bool is_conflict = true;
+
+    for (int attempt = 0; attempt < attempts && is_conflict; attempt++) {
+        observe_record(usher);
+        if (usher->record.state == RECORD_UNREADABLE)
+            return record_is_unreadable(usher, err);
+        if (!set_record_drop_permit(apply_record_edit(usher), permit))
+            return usher_error_set(err, "the permit has been removed from the set record in the meantime");
+        if (write_edited(usher, deadline_never(), &is_conflict, err))
+            return true;
+    }
+    return false;
+}
+
 bool apply_drop_permit(struct usher *usher, const struct permit *permit, struct usher_error *err)
 {
     if (permit->source == PERMIT_FROM_FILE)
         return drop_from_file(usher, permit, err);
-    observe_record(usher);
-    if (usher->record.state == RECORD_UNREADABLE)
-        return record_is_unreadable(usher, err);
-    if (!set_record_drop_permit(apply_record_edit(usher), permit))
-        return usher_error_set(err, "the permit has been removed from the set record in the meantime");
-    return apply_record_swap(usher, deadline_never(), err);
+    return drop_from_record(usher, permit, 1, err);
+}
+
+bool apply_drop_used_permit(struct usher *usher, const struct permit *permit, struct usher_error *err)
+{
+    if (permit->source == PERMIT_FROM_FILE)
+        return drop_from_file(usher, permit, err);
+    return drop_from_record(usher, permit, PERMIT_REMOVAL_ATTEMPTS, err);
 }
 
 bool apply_forget(struct usher *usher, const struct permit *permit, struct usher_error *err)

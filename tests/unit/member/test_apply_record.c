@@ -135,6 +135,49 @@ static void a_permit_is_removed_from_its_source(void **state)
     assert_non_null(strstr(err.text, "cannot read the set record: "));
 }
 
+static unsigned conflicts_left;
+
+/* In each conflict, another writer has changed the record. */
+static bool swap_after_conflicts(void *self, const struct set_record *record, struct deadline deadline,
+                                 bool *out_conflict, struct usher_error *why)
+{
+    if (conflicts_left == 0)
+        return fake.store.swap(self, record, deadline, out_conflict, why);
+    conflicts_left--;
+    fake.record.slots[1].is_empty = true;
+    return swap_conflicts(self, record, deadline, out_conflict, why);
+}
+
+static struct permit grant_permit_with_conflicts(unsigned conflicts)
+{
+    conflicts_left = conflicts;
+    usher.record_store.swap = swap_after_conflicts;
+    permit_list_parse(&fake.record.permits, "archive=a0", PERMIT_FROM_RECORD);
+    return fake.record.permits.permits[0];
+}
+
+static void a_used_permit_is_removed_despite_conflicts(void **state)
+{
+    struct permit permit = grant_permit_with_conflicts(3);
+
+    (void)state;
+    assert_true(apply_drop_used_permit(&usher, &permit, &err));
+    assert_int_equal(fake.record.permits.count, 0);
+    assert_true(fake.record.slots[1].is_empty);
+}
+
+static void the_attempts_to_remove_a_permit_are_limited(void **state)
+{
+    struct permit permit = grant_permit_with_conflicts(100);
+
+    (void)state;
+    assert_false(apply_drop_permit(&usher, &permit, &err));
+    assert_int_equal(conflicts_left, 99);
+    assert_false(apply_drop_used_permit(&usher, &permit, &err));
+    assert_int_equal(conflicts_left, 91);
+    assert_non_null(strstr(err.text, "modified concurrently"));
+}
+
 static void a_cluster_is_forgotten_or_replaced(void **state)
 {
     struct permit permit = {.kind = PERMIT_FORGET, .source = PERMIT_FROM_RECORD, .id = FAKE_CLUSTER, .name = "c1"};
@@ -294,6 +337,8 @@ int main(void)
         TEST(the_cached_record_changes_only_after_a_successful_write),
         TEST(each_bootstrap_has_its_own_nonce),
         TEST(a_permit_is_removed_from_its_source),
+        TEST(a_used_permit_is_removed_despite_conflicts),
+        TEST(the_attempts_to_remove_a_permit_are_limited),
         TEST(a_cluster_is_forgotten_or_replaced),
         TEST(a_cluster_is_not_forgotten_if_the_permit_cannot_be_removed),
         TEST(a_record_does_not_adopt_a_different_or_abandoned_cluster),

@@ -80,8 +80,11 @@ USHER_MUST_CHECK bool apply_bootstrap(struct usher *usher, const struct join_dec
 USHER_MUST_CHECK bool apply_rearm_bootstrap(struct usher *usher, struct usher_error *err);
 /* Applies a forget= permit: removes the permit and clears the record in one compare-and-swap. */
 USHER_MUST_CHECK bool apply_forget(struct usher *usher, const struct permit *permit, struct usher_error *err);
-/* Removes a permit from its source: the record (by compare-and-swap) or the file usher-permit. */
+/* Before a permitted step: removes the permit from its source, the record (by compare-and-swap) or the file
+ * usher-permit. A conflict is a failure, because the changed record may lead to another decision. */
 USHER_MUST_CHECK bool apply_drop_permit(struct usher *usher, const struct permit *permit, struct usher_error *err);
+/* The same after the step. It retries after a conflict, because no later iteration would remove the permit. */
+USHER_MUST_CHECK bool apply_drop_used_permit(struct usher *usher, const struct permit *permit, struct usher_error *err);
 /* Writes a plan that keeps etcd from starting. `state` must not be START. */
 USHER_MUST_CHECK bool apply_hold(struct usher *usher, enum plan_state state, enum reason reason, const char *message,
                                  struct usher_error *err);
