@@ -94,7 +94,8 @@ CHECK = {
 }
 
 EXTENDED = own_parts(
-    *split("matrix", 6, Kind.CLUSTER, PROCESSES_AND_PAGES, "USHER_PART", f"{ON_ETCD} -m extended tests/cluster"),
+    *split("matrix", 6, Kind.CLUSTER, PROCESSES_AND_PAGES, "USHER_PART", f"{ON_ETCD} -m 'extended and not every_version' tests/cluster"),
+    Suite("matrix-release", Kind.CLUSTER, PROCESSES_AND_PAGES, f"{ON_ETCD} -m 'extended and every_version' tests/cluster"),
     Suite("fault-matrix", Kind.CLUSTER, EVERYTHING, f"USHER_FAULT_ALL=1 {ON_ETCD} -m extended tests/fault tests/packages"),
     Suite("soak", Kind.CLUSTER, PROCESSES, "USHER_SOAK_S=3300 tests/run-pytest tests/cluster/test_soak.py", limit_s=4200),
     Suite("scenario", Kind.PODS, PODS, f"{ON_PODS} {LONG_SCENARIO}"),

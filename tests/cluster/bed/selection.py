@@ -9,7 +9,6 @@ import zlib
 import pytest
 
 from .bed import DEFAULT_VERSION, VERSIONS
-from .process import IS_SAMPLE
 
 MARKERS = (
     "slow: takes a minute or more, so `make test` leaves it out, and CI takes a smaller sample",
@@ -18,7 +17,7 @@ MARKERS = (
     "extended: left to `make check-extended`",
     "guide: reads a page of the manual, so a changed page repeats it",
     "versions(*names): applies only to these etcd versions",
-    "every_version: depends on the etcd version, so `make check` runs it on all of them",
+    "every_version: depends on the etcd version, so it runs on all of them before a release",
     "one_version: does not depend on the etcd version, or chooses its own",
 )
 ROTATION = os.environ.get("USHER_ROTATION")
@@ -57,8 +56,7 @@ def keeps_case(item):
         return version == VERSIONS[0]
     if item.get_closest_marker("one_version") or (ROTATION is None and "USHER_VERSIONS" not in os.environ):
         return version == usual_version(versions)
-    runs_on_all = ROTATION is None or (item.get_closest_marker("every_version") and not IS_SAMPLE)
-    if not runs_on_all and version != rotated_version(scenario_of(item), versions, int(ROTATION)):
+    if ROTATION is not None and version != rotated_version(scenario_of(item), versions, int(ROTATION)):
         item.add_marker(pytest.mark.extended)
     return version in versions
 
