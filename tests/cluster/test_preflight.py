@@ -201,7 +201,8 @@ def test_certificates(bed):
     assert not stops(found) and "certificates-not-told" in found, found
     found = found_with(ours, server)
     assert not stops(found) and "certificate-ends-soon" in found, found
-    assert "(expires in 47 h)" in found["certificate-ends-soon"]["seen"]  # the test's certificates are valid for two days
+    # The certificate is valid for two days, and may have been issued in this second.
+    assert found["certificate-ends-soon"]["seen"].endswith(("(expires in 47 h)", "(expires in 2 days)"))
     for missing in ("cert", "key"):
         found = found_with(ours, {**server, missing: bed.folder / "not-mounted"})
         assert not stops(found) and "not-mounted" in found["certificate-unreadable"]["seen"] and "peer-port-silent" not in found, found
