@@ -13,6 +13,9 @@
 /* Allows a slow disk to read, write and sync the data in use. A slower run may still succeed (SHRINK_OPEN). */
 enum { SLOW_BYTES_PER_MS = 4 * 1000, MIN_TIMEOUT_MS = 60 * 1000 };
 enum { FREE_SPACE_MS = 1000, RECOUNT_MS = 5000, COUNTED_MS = 200, SIZES_BYTES = 64 };
+/* etcd closes its own read transaction in the background, so it can hold freed pages during one more commit. The
+ * second commit then releases the pages, and the third counts them as free. */
+enum { RECOUNT_WRITES = 3 };
 
 struct run {
     struct maintenance_lock lock;
@@ -123,7 +126,7 @@ static bool compact(struct admin_command *admin)
     return true;
 }
 
-/* Each member commits a write within 0.1 s. It takes two if a reader held the freed pages during the first. */
+/* A member commits within 0.1 s of a write, so the pause gives each write its own commit. */
 static bool refresh_free_pages(struct admin_command *admin)
 {
     struct run *run = admin->state;
@@ -132,7 +135,7 @@ static bool refresh_free_pages(struct admin_command *admin)
 
     if (address == NULL)
         return false;
-    for (int i = 0; i < 2 && !admin->settings->is_dry_run; i++) {
+    for (int i = 0; i < RECOUNT_WRITES && !admin->settings->is_dry_run; i++) {
         admin->world->maintenance.refresh_free_pages(admin->world->self, address, deadline_in_ms(RECOUNT_MS), &answer);
         if (!admin_step_succeeded(admin, &answer))
             return false;

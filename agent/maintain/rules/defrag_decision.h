@@ -8,7 +8,7 @@
 /* What this run has done so far. Zeroed = nothing. */
 struct defrag_progress {
     bool history_is_settled; /* every voter has compacted and freed the pages, or compaction was reported as skipped */
-    /* The sizes in use are current. etcd reports them as of the last write but one, long ago in an idle cluster. */
+    /* The sizes in use are current. etcd's figure lags by a few writes, which is a long time in an idle cluster. */
     bool is_counted;
     size_t done_count;
     struct member_id done[MEMBERS_MAX]; /* defragmented or skipped */

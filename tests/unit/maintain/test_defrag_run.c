@@ -251,7 +251,7 @@ static void the_leader_comes_last_as_a_follower(void **state)
 {
     (void)state;
     expect(USHER_EXIT_DONE, "D2 D3 M2 D1", "--keep=");
-    expect(USHER_EXIT_DONE, "R0 R0", reason_sentence(REASON_SHRINK_LEAN)); /* a second run has nothing to do */
+    expect(USHER_EXIT_DONE, "R0 R0 R0", reason_sentence(REASON_SHRINK_LEAN)); /* a second run has nothing to do */
 }
 
 static void no_member_is_skipped_for_a_stale_size_in_use(void **state)
@@ -259,7 +259,7 @@ static void no_member_is_skipped_for_a_stale_size_in_use(void **state)
     (void)state;
     fake->view.endpoints[1].db_in_use_bytes = fake->view.endpoints[1].db_size_bytes;
     mock.is_stale = true;
-    expect(USHER_EXIT_DONE, "R0 R0 D2 D3 M2 D1", "defragmenting etcd-1 (2, http://1): 900.0 MB, 450.0 MB in use");
+    expect(USHER_EXIT_DONE, "R0 R0 R0 D2 D3 M2 D1", "defragmenting etcd-1 (2, http://1): 900.0 MB, 450.0 MB in use");
 }
 
 /* Every member finishes the compaction before the first defragmentation. A refusal because the revision is already
@@ -271,7 +271,7 @@ static void all_members_are_compacted_before_any_is_defragmented(void **state)
     fake->settings.keep_revisions = 200;
     expect(USHER_EXIT_DONE, "C1 C2 C3 D2 D3 M2 D1", "up to revision 500");
     mock.refusal = REFUSAL_CORRUPT;
-    expect(USHER_EXIT_DONE, "C1 C1 C2 C3 R0 R0", "retrying"); /* any other refusal is retried */
+    expect(USHER_EXIT_DONE, "C1 C1 C2 C3 R0 R0 R0", "retrying"); /* any other refusal is retried */
 }
 
 static void the_next_member_waits_until_the_previous_one_has_finished(void **state)
@@ -279,7 +279,7 @@ static void the_next_member_waits_until_the_previous_one_has_finished(void **sta
     (void)state;
     mock.fails = 1;
     mock.completes_anyway = true;
-    expect(USHER_EXIT_DONE, "D2 R0 R0 D3 M2 D1", reason_sentence(REASON_SHRINK_OPEN));
+    expect(USHER_EXIT_DONE, "D2 R0 R0 R0 D3 M2 D1", reason_sentence(REASON_SHRINK_OPEN));
 }
 
 static void a_failed_defragmentation_is_retried(void **state)
@@ -342,11 +342,12 @@ static void free_space_is_checked_before_the_first_step(void **state)
 {
     (void)state;
     mock.free_bytes[0] = (int64_t)567 * MB; /* the leader, which comes last */
-    expect(USHER_EXIT_REFUSED, "R0 R0", "567.0 MB are free, and 567.1 MB are needed");
+    expect(USHER_EXIT_REFUSED, "R0 R0 R0", "567.0 MB are free, and 567.1 MB are needed");
     mock.free_bytes[0] = (int64_t)568 * MB;
     mock.free_bytes[1] = 1;
     fake->view.endpoints[1].db_in_use_bytes = (int64_t)819 * MB; /* 91%, so it is skipped */
-    expect(USHER_EXIT_DONE, "R0 R0 D3 M2 D1", "450.0 MB in use\n  warning: its free space was not checked (no agent");
+    expect(USHER_EXIT_DONE, "R0 R0 R0 D3 M2 D1",
+           "450.0 MB in use\n  warning: its free space was not checked (no agent");
 }
 
 static void the_lease_of_another_run_is_respected(void **state)
