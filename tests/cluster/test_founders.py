@@ -201,7 +201,9 @@ def test_our_own_word_through_a_balancer(bed):
     pod.new_life()
     pod.start_sidecar("--with-init")
     log = pod.folder / "sidecar.log"
-    wait_until(lambda: '"reason":"something-answers"' in log.read_text() or '"reason":"found"' in log.read_text(), "it decides")
+    # The balancer resets a connection if the request has already arrived, and otherwise closes it. Each gives another reason to wait.
+    reasons = ("no-quorum-wait", "something-answers", "found")
+    wait_until(lambda: any(f'"reason":"{reason}"' in log.read_text() for reason in reasons), "it decides")
     time.sleep(3)  # its own first words have come by now
     assert '"reason":"found"' not in log.read_text()
     pod.kill()
