@@ -298,15 +298,17 @@ static struct restart_decision decide_on_fresh_pods(struct leaving *leaving, con
     return restart_decide(restart);
 }
 
-/* A check without a response leaves the last result in place. */
+/* A check without a result leaves the last result in place. It is repeated at once, because the next iteration may
+ * release the pod. */
 static bool would_not_rejoin(struct restart_hold *hold, const struct iteration *iteration)
 {
-    enum tri is_untrusted = TRI_UNKNOWN;
+    int64_t now_ms = iteration_now_ms(iteration);
+    enum tri is_untrusted = now_ms >= hold->certificate_at_ms ? peer_certificate_is_untrusted(iteration) : TRI_UNKNOWN;
 
-    if (iteration_is_due(iteration, &hold->certificate_at_ms, CERTIFICATE_AGAIN_MS))
-        is_untrusted = peer_certificate_is_untrusted(iteration);
-    if (is_untrusted != TRI_UNKNOWN)
+    if (is_untrusted != TRI_UNKNOWN) {
         hold->would_not_rejoin = is_untrusted == TRI_YES;
+        hold->certificate_at_ms = now_ms + CERTIFICATE_AGAIN_MS;
+    }
     return hold->would_not_rejoin;
 }
 

@@ -11,6 +11,8 @@
 
 #include "fake_world.h"
 #include "scratch.h"
+#include "usher/launcher/trial_protocol.h"
+#include "usher/member/join/plan.h"
 
 static struct fake_world fake;
 static struct sidecar sidecar;
@@ -85,6 +87,62 @@ static void the_wait_ends_within_the_grace_period(void **state)
     assert_in_range(seconds_until_release(), 55, 57);
     assert_int_equal(fake.verdicts, 1);
     assert_int_equal(fake.events, 3); /* RestartHeld, RestartHoldExpired, Stayed */
+}
+
+static struct certificate_times served_chain;
+static unsigned handshakes;
+
+static struct certificate_times read_served_chain(void *self, const char *url, const char *authority_or_null,
+                                                  struct deadline deadline)
+{
+    (void)self, (void)url, (void)authority_or_null, (void)deadline;
+    handshakes++;
+    return served_chain;
+}
+
+static void serve_untrusted_peer_certificate(void)
+{
+    char path[PLAN_PATH_BYTES];
+
+    scratch_write(plan_dir_path(&fake.settings, ETCD_PEER_CA_FILE, path), "a CA", 4);
+    fake.settings.join.peer_urls.count = 1;
+    snprintf(fake.settings.join.peer_urls.url[0], URL_BYTES, "https://etcd-0.peers:2380");
+    fake.world.network.read_certificate = read_served_chain;
+    served_chain = (struct certificate_times){.until_s = 1, .is_untrusted = true};
+    sidecar.iteration.own.answered = true;
+    handshakes = 0;
+}
+
+static void assert_held_for_the_certificate(void)
+{
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    assert_non_null(strstr(fake.last_event_text, "peer certificate"));
+}
+
+static void the_certificate_is_checked_once_etcd_responds(void **state)
+{
+    (void)state;
+    serve_untrusted_peer_certificate();
+    goes_down(2);
+    sidecar.iteration.own.answered = false;
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    comes_back(2);
+    sidecar.iteration.own.answered = true;
+    assert_held_for_the_certificate();
+    assert_held_for_the_certificate();
+    assert_int_equal(handshakes, 1); /* etcd logs each of them */
+}
+
+static void a_failed_handshake_is_repeated_before_the_release(void **state)
+{
+    (void)state;
+    serve_untrusted_peer_certificate();
+    goes_down(2);
+    served_chain.until_s = 0;
+    assert_false(fake_world_leave(&sidecar, LEAVE_ASKED_HOOK));
+    comes_back(2);
+    served_chain.until_s = 1;
+    assert_held_for_the_certificate();
 }
 
 static void an_etcd_that_is_restarted_alone_is_not_held(void **state)
@@ -458,6 +516,8 @@ int main(void)
         TEST(a_healthy_cluster_releases_the_pod_at_once),
         TEST(a_voter_that_is_down_is_waited_for_and_named),
         TEST(the_wait_ends_within_the_grace_period),
+        TEST(the_certificate_is_checked_once_etcd_responds),
+        TEST(a_failed_handshake_is_repeated_before_the_release),
         TEST(an_etcd_that_is_restarted_alone_is_not_held),
         TEST(every_leave_policy_holds_the_pod),
         TEST(a_deleted_stateful_set_is_not_held),
