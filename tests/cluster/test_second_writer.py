@@ -148,6 +148,8 @@ def test_neither_a_backlog_nor_an_ended_lease_makes_a_returned_site_the_last_wri
     refused = lost.kubectl.usher("restore", "--from", f"file:{snapshot}", "--yes")
     assert refused.code == 3 and "for a recovery" in refused.output, refused.output
     assert lost.kubectl.usher("restore", "--from", lost.location, "--from-cluster", lost.record["cluster-id"], "--yes").outcome == COMPLETE
+    # A put has a measured time only once the watch runs. A write that the first snapshot contains would not prove that.
+    wait_until(lambda: snapshots_of(lost.folder, pod), "the restored cluster's first snapshot")
     await_backup([pod])
     await_backup([pod], put(pod, "from-a-client"))
     assert write(bed, lost.folder).get("cluster") == Cluster.of(pod).id
