@@ -29,6 +29,8 @@ def s3_url(lab):
     """An S3 server outside the pods, with the bucket `backups`."""
     address = f"{lab.addresses.control}:{PORT}"
     lab.control.start("s3", "/usr/bin/python3", ROOT / "tests/cluster/s3_server.py", address, "backups")
+    connect = f"(: </dev/tcp/{lab.addresses.control}/{PORT}) 2>/dev/null && echo open || true"
+    lab.wait(lambda: lab.control.run("bash", "-c", connect).strip() == "open", "the S3 server accepts connections", 120, 0.2)
     yield f"http://{address}"
     lab.control.kill("s3")
 
