@@ -190,7 +190,7 @@ class StatefulSet:
 
     def return_nodes(self, *pods):
         self.unschedulable.difference_update(pods)
-        wait_until(lambda: set(pods) <= set(self.running), "the pods run")
+        wait_until(lambda: all(map(self.has_started, pods)), "the pods run")
 
     def replace_volumes(self, *pods):
         """As `kubectl delete pvc` and `kubectl delete pod`: the pods start again with empty volumes."""
@@ -206,6 +206,10 @@ class StatefulSet:
     @property
     def request(self):
         return json.loads(self.record.get("restore", "{}"))
+
+    def has_started(self, pod):
+        """Whether the pod's first container has a process. A pod is listed in `running` before that."""
+        return pod in self.running and (pod.starting or pod.sidecar or pod.etcd) is not None
 
     def is_ready(self, pod):
         return pod in self.running and pod not in self.terminating and pod.probe()[0] == 200

@@ -22,9 +22,9 @@ class Kubelet(StatefulSet):
             threading.Thread(target=self._probe_readiness, args=(pod,), daemon=True).start()
 
     def restart(self, *pods, while_down=lambda: None):
-        """As `kubectl delete pod`. Returns when the new pods exist, whether or not etcd starts in them."""
+        """As `kubectl delete pod`. Returns when the new pods have started, whether or not etcd starts in them."""
         self.deleted.update(dict.fromkeys(pods, while_down))
-        wait_until(lambda: not self.deleted and set(pods) <= set(self.running), "the new pods exist", 150)
+        wait_until(lambda: not self.deleted and all(map(self.has_started, pods)), "the new pods have started", 150)
 
     def crash(self, *pods):
         """As a power failure: no hook runs."""
