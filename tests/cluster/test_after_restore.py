@@ -96,7 +96,7 @@ def test_inherited_alarms_are_cleared_and_later_ones_reported(bed, secret):  # n
     enable_auth(pod)
     for kind, member_id in (("NOSPACE", pod.member_id), ("NOSPACE", 0), ("CORRUPT", pod.member_id), ("CORRUPT", 0)):
         raise_alarm(pod, kind, member_id)
-    wait_until(lambda: len(status_of(pod)["alarms"]) == 4, lambda: status_of(pod)["alarms"])
+    wait_until(lambda: len(status_of(pod)["alarms"] or []) == 4, lambda: status_of(pod)["alarms"])
     file = save_snapshot(pod)
     prepare_restore(pod, file)
     pod.start_and_wait()
@@ -107,6 +107,7 @@ def test_inherited_alarms_are_cleared_and_later_ones_reported(bed, secret):  # n
 
     raise_alarm(pod, "NOSPACE", 0xdead)
     restart_sidecar(pod)
+    wait_until(lambda: status_of(pod)["alarms"], "the alarm is listed")  # its warning can be published first
     wait_until(lambda: "although the database is below its quota" in warnings_of(pod), lambda: warnings_of(pod))
     assert "dead (no longer in the cluster)" in warnings_of(pod) and "etcdctl alarm disarm" in warnings_of(pod)
     assert status_of(pod)["alarms"] == [{"type": "NOSPACE", "member_id": "dead"}]
@@ -165,7 +166,8 @@ def test_a_snapshot_from_before_auth_enable(bed, secret):  # noqa: F811
     (pod.folder / "sidecar.log").write_text("")
     prepare_restore(pod, file)
     pod.start_and_wait()
-    wait_until(lambda: "--enable-auth" in warnings_of(pod), lambda: warnings_of(pod))
+    wait_until(lambda: status_of(pod)["auth_enabled"] is False, "authentication is reported as disabled")  # its warning can be published first
+    assert "--enable-auth" in warnings_of(pod)
     assert metric(pod, "auth_disabled") == 1 and (pod.folder / "sidecar.log").read_text().count('"reason":"auth-disabled"') == 1
 
 
