@@ -8,7 +8,6 @@
 enum { ASK_MS = 1000, TRIES = 5, AGAIN_MS = 2000, DIFFERENCES_BYTES = 1024 };
 
 struct flags_memory {
-    bool has_joined; /* this sidecar has seen our member as a learner */
     unsigned tries;
     int64_t again_at_ms;
 };
@@ -41,7 +40,12 @@ static void warn_differences(const struct iteration *iteration, const char *diff
     usher_event(iteration->usher, true, "FlagsDiffer", &message);
 }
 
-/* Returns false if our etcd does not report its flags, so that nothing could be compared. */
+static bool is_reported(const struct member_settings *settings)
+{
+    return settings->quota_bytes != 0 || settings->flags.is_whole;
+}
+
+/* Returns false if a member did not report its flags, and no difference was found. */
 static bool ask_and_compare(const struct iteration *iteration, struct member_settings *flags)
 {
     const struct usher *usher = iteration->usher;
@@ -49,6 +53,7 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
     const char *addresses[MEMBERS_MAX + 1] = {usher->settings->local_endpoint}, *names[MEMBERS_MAX + 1] = {""};
     char differences[DIFFERENCES_BYTES] = "";
     size_t count = 1;
+    bool are_all_reported = true;
 
     for (size_t i = 0; i < list->count; i++) {
         if (member_id_equals(list->members[i].id, iteration->id) || list->members[i].client_urls.count == 0)
@@ -57,12 +62,15 @@ static bool ask_and_compare(const struct iteration *iteration, struct member_set
         addresses[count++] = list->members[i].client_urls.url[0];
     }
     usher->world->etcd.read_flags(usher->world->self, addresses, count, usher_deadline(usher, ASK_MS), flags);
-    if (flags[0].quota_bytes == 0 && !flags[0].flags.is_whole)
+    if (!is_reported(&flags[0]))
         return false;
-    for (size_t i = 1; i < count && differences[0] == '\0'; i++)
+    for (size_t i = 1; i < count && differences[0] == '\0'; i++) {
+        are_all_reported &= is_reported(&flags[i]);
         compare(&flags[0], &flags[i], names[i], differences);
-    if (differences[0] != '\0')
-        warn_differences(iteration, differences);
+    }
+    if (differences[0] == '\0')
+        return are_all_reported;
+    warn_differences(iteration, differences);
     return true;
 }
 
@@ -71,8 +79,7 @@ static void run_iteration(void *own, const struct iteration *iteration)
     struct flags_memory *memory = own;
     struct member_settings *flags;
 
-    memory->has_joined |= iteration->membership == MEMBERSHIP_LEARNER;
-    if (!memory->has_joined || iteration->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
+    if (!iteration->was_learner || iteration->membership != MEMBERSHIP_VOTER || memory->tries >= TRIES ||
         !iteration_is_listed(iteration) || !iteration_is_due(iteration, &memory->again_at_ms, AGAIN_MS))
         return;
     memory->tries++;

@@ -215,7 +215,7 @@ void sidecar_set_cluster(struct sidecar *sidecar, struct cluster_id cluster)
         return;
     iteration->cluster = cluster;
     iteration->membership = MEMBERSHIP_UNKNOWN;
-    iteration->is_last_voter = iteration->is_corrupt = false;
+    iteration->was_learner = iteration->is_last_voter = iteration->is_corrupt = false;
     iteration->corrupt_member = (struct member_id){0};
     iteration->list_read_at_ms = iteration->three_voters_at_ms = -1;
     member_state_change(&iteration->state, MEMBER_STATE_REMOVAL_OVER);

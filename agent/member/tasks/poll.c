@@ -319,6 +319,7 @@ static void update_membership(struct sidecar *sidecar, int64_t began_ms)
     sidecar->iteration.membership = ours == NULL       ? MEMBERSHIP_NONE
                                     : ours->is_learner ? MEMBERSHIP_LEARNER
                                                        : MEMBERSHIP_VOTER;
+    sidecar->iteration.was_learner |= sidecar->iteration.membership == MEMBERSHIP_LEARNER;
     if (member_list_voter_count(&view->list) >= 3)
         sidecar->iteration.three_voters_at_ms = began_ms;
     sidecar->iteration.is_last_voter =

@@ -47,6 +47,7 @@ static int set_up(void **state)
 static void run_as(enum membership membership, unsigned count)
 {
     sidecar.iteration.membership = membership;
+    sidecar.iteration.was_learner |= membership == MEMBERSHIP_LEARNER;
     for (unsigned i = 0; i < count; i++) {
         fake_world_take(&sidecar, &task_flags);
         fake.jumped_ms += 60 * 1000;
@@ -78,8 +79,29 @@ static void equal_flags_cause_no_event(void **state)
     fake_world_sidecar(&fake, &sidecar);
     run_as(MEMBERSHIP_LEARNER, 1);
     run_as(MEMBERSHIP_VOTER, 3);
-    assert_int_equal(calls, 2);
+    assert_int_equal(calls, 4);
     assert_int_equal(fake.events, 0);
+}
+
+static void a_promotion_before_the_first_run_is_a_join(void **state)
+{
+    (void)state;
+    theirs = "--heartbeat-interval=150";
+    run_as(MEMBERSHIP_LEARNER, 0); /* the loop skips optional tasks while a promotion is near */
+    run_as(MEMBERSHIP_VOTER, 3);
+    assert_int_equal(fake.events, 1);
+}
+
+static void a_member_that_did_not_respond_is_asked_again(void **state)
+{
+    (void)state;
+    theirs = NULL;
+    run_as(MEMBERSHIP_LEARNER, 1);
+    run_as(MEMBERSHIP_VOTER, 1);
+    theirs = "--heartbeat-interval=150";
+    run_as(MEMBERSHIP_VOTER, 3);
+    assert_int_equal(calls, 2);
+    assert_int_equal(fake.events, 1);
 }
 
 static void reading_our_own_flags_is_tried_five_times(void **state)
@@ -105,6 +127,8 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         TEST(a_difference_is_reported_once),
         TEST(equal_flags_cause_no_event),
+        TEST(a_promotion_before_the_first_run_is_a_join),
+        TEST(a_member_that_did_not_respond_is_asked_again),
         TEST(reading_our_own_flags_is_tried_five_times),
         TEST(a_restart_compares_nothing),
     };

@@ -62,6 +62,7 @@ struct iteration {
     struct cluster_id cluster; /* from the WAL, or from the join record until there is a WAL */
     struct member_id id;
     enum membership membership;      /* from the last linearizable list; keeps its last known value */
+    bool was_learner;                /* in any list of this cluster that this sidecar has read */
     bool is_last_voter;              /* from the last linearizable list */
     bool is_corrupt;                 /* our etcd last reported a CORRUPT alarm */
     struct member_id corrupt_member; /* the member that the alarm names; 0 = none in particular */
