@@ -9,6 +9,7 @@ from bed.bed import LAUNCHER, USHER, unless_refused
 from bed.names import Names
 from bed.process import wait_until
 from bed.stateful_set import environment_of
+from bed.waits import assert_ready
 from test_names import appear, full_name, grow, name_pod, named_set
 from test_rows import SmallVolume, can_mount
 
@@ -173,7 +174,8 @@ def test_a_copied_machine_beside_an_awaited_one(bed, network):
     second.wait_ready()
     wait_until(lambda: "live-twin" in copy.sidecar.log.read_text(), lambda: f"the copy is refused: {copy.sidecar.tail()}")
     assert '"reason":"start-awaited"' not in copy.sidecar.log.read_text()
-    assert len(bed.members(first)) == 2 and first.probe()[0] == 200
+    assert len(bed.members(first)) == 2
+    assert_ready([first])
 
 
 def test_a_new_machine_for_a_dead_one(bed):

@@ -11,6 +11,7 @@ from bed.bed import ROOT, unless_refused
 from bed.client import post
 from bed.process import wait_until
 from bed.restore import COMPLETE, deploy_fixture, put, save_snapshot  # noqa: F401
+from bed.waits import assert_ready
 from test_continuous_backup import PASSWORD, await_backup, s3, secure_pods, start  # noqa: F401 (s3 is a fixture)
 from test_tls_and_auth import Authority, tls_set
 
@@ -161,7 +162,7 @@ def test_a_running_cluster_switches_by_a_rolling_restart(bed):
         print("FIGURES the last watch:", go.ask("event"))
         assert [go.ask("new-watch"), go.ask("event")] == ["ok", "ok"]
     assert all(token_of(pod).count(".") == 2 for pod in pods)
-    assert all(pod.probe()[0] == 200 for pod in pods)
+    assert_ready(pods)
 
 
 @pytest.mark.parametrize("cause", ["expiry", "user-added"])

@@ -8,7 +8,7 @@ from bed import Writer, call
 from bed.bed import USHER
 from bed.network import is_possible
 from bed.process import wait_until
-from bed.waits import assert_writes_continue, leader_of
+from bed.waits import assert_ready, assert_writes_continue, leader_of
 
 pytestmark = pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")
 
@@ -32,7 +32,7 @@ def test_the_leader_is_cut_off(bed, network):
     wait_until(lambda: inside(lost, "/readyz") == "503", "it is not ready")
     assert inside(lost, "/livez") == "200" and inside(lost, "/etcd/livez") == "200"
     assert_writes_continue(writer, 50)
-    assert all(pod.probe()[0] == 200 for pod in rest)
+    assert_ready(rest)
     network.mend(lost)
     bed.check(pods, writer)
     assert [pod.member_id for pod in pods] == before
@@ -125,7 +125,8 @@ def test_a_learner_is_cut_off_while_it_joins(bed, network):
     wait_until(lambda: not pods[1].etcd.is_running, "its etcd gives up")
     wait_until(lambda: inside(pods[1], "/livez") == "200", "its sidecar lives")
     assert inside(pods[1], "/readyz") == "503"
-    assert pods[0].probe()[0] == 200 and call(pods[0].client, "/v3/kv/put", {"key": "YQ==", "value": "YQ=="})
+    assert_ready(pods[:1])
+    assert call(pods[0].client, "/v3/kv/put", {"key": "YQ==", "value": "YQ=="})
     network.mend(pods[1])
     pods[1].wait_ready_restarting()
     bed.check(pods)

@@ -7,6 +7,7 @@ from bed import Writer, call
 from bed.client import encode
 from bed.network import is_possible
 from bed.process import wait_until
+from bed.waits import assert_eventually
 from test_tls_and_auth import Authority
 
 needs_network = pytest.mark.skipif(not is_possible(), reason="needs root and network namespaces")
@@ -27,7 +28,12 @@ def test_a_flawed_peer_certificate_stops_the_roll(bed):
     rolled.start()
     wait_until(lambda: "[-]reached-by-others" in rolled.probe("/readyz?verbose")[1], "it is not ready, and says why")
     wait_until(lambda: "unready-unreached" in (rolled.folder / "sidecar.log").read_text(), "its log names the address")
-    assert rolled.probe()[0] == 503 and "[+]quorum-read" in rolled.probe()[1]
+
+    def is_unready_despite_a_quorum():
+        code, checks = rolled.probe("/readyz?verbose")
+        assert code == 503 and "[-]reached-by-others" in checks, checks
+        return "[+]quorum-read" in checks  # a slow disk can fail this check for a moment
+    assert_eventually(is_unready_despite_a_quorum, "a linearizable read succeeds through the unreachable member")
     rolled.stop(hook=False)
     rolled.peer, rolled.etcd_flags = rolled.peer.replace("https://", "http://"), []
     rolled.start_and_wait()
@@ -40,7 +46,7 @@ def test_the_alarm_corrupt(bed):
     about = {"memberID": str(pod.member_id), "alarm": "CORRUPT"}
     call(pod.client, "/v3/maintenance/alarm", {"action": "ACTIVATE", **about})
     wait_until(lambda: "[-]no-corrupt-alarm" in pod.probe("/readyz?verbose")[1], "it is not ready")
-    assert f"{pod.member_id:x}" in " ".join(json.loads(pod.probe("/status")[1])["warnings"])
+    wait_until(lambda: f"{pod.member_id:x}" in " ".join(json.loads(pod.probe("/status")[1])["warnings"]), "a warning names the member")
     call(pod.client, "/v3/maintenance/alarm", {"action": "DEACTIVATE", **about})
     pod.wait_ready()
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from .client import Writer, call, encode, read_keys
 from .process import Process, WaitExpired, unless_refused, wait_until
-from .waits import assert_eventually
+from .waits import assert_eventually, assert_ready
 
 ROOT = Path(__file__).resolve().parents[3]
 BUILD = Path(os.environ.get("USHER_BUILD_DIR", ROOT / "build/release"))
@@ -296,7 +296,7 @@ class Bed:
         if writer is not None:
             writer.stop()
             assert writer.acknowledged, "the client never wrote anything"
-        assert_eventually(lambda: all(pod.probe()[0] == 200 for pod in pods), lambda: [pod.probe("/readyz?verbose") for pod in pods])
+        assert_ready(pods)
         for pod in pods:
             pod.wait_serving()
         members = assert_eventually(lambda: self.members(pods[0]), "a quorum returns the member list")

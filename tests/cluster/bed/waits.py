@@ -13,6 +13,11 @@ def assert_eventually(condition, what, limit=120.0):
         raise AssertionError(str(expired)) from None
 
 
+def assert_ready(pods):
+    """A single probe can fail after an election, or while the disk is slow."""
+    assert_eventually(lambda: all(pod.probe()[0] == 200 for pod in pods), lambda: [pod.probe("/readyz?verbose") for pod in pods])
+
+
 def assert_writes_continue(writer, count=20):
     """The members that the writer uses have a quorum."""
     before = len(writer.acknowledged)
