@@ -18,8 +18,10 @@ def status_of(pod):
 
 
 def metric(pod, name):
+    """None while the metric is absent, as it is until its task has run."""
     samples = dict(line.rsplit(" ", 1) for line in pod.probe("/metrics")[1].splitlines() if not line.startswith("#"))
-    return float(samples[f"etcd_usher_{name}"])
+    value = samples.get(f"etcd_usher_{name}")
+    return None if value is None else float(value)
 
 
 def usher(pod, *words):

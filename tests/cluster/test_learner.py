@@ -305,7 +305,8 @@ def test_an_orphan_is_promoted_by_its_own_set_alone(bed):
     wait_until(lambda: not learners(bed, west[0]), "the orphan is a voter", limit=90)
     took = time.monotonic() - began
     assert took >= 3, f"after {took:.1f} s its own sidecar had not had its chance"
-    assert said(west[0], f"promoted learner {ours:x}") and not said(west[0], f"learner {theirs:x}")
+    assert_eventually(lambda: said(west[0], f"promoted learner {ours:x}"), "the voter's sidecar logs the promotion")
+    assert not said(west[0], f"learner {theirs:x}")
     west[1].start_sidecar()
     bed.check([*west, east])
 

@@ -132,7 +132,7 @@ def test_the_launcher_is_the_last_gate(bed):
     wait_until(lambda: "version-too-new" in joiner.sidecar.log.read_text(), lambda: f"it is refused: {joiner.sidecar.tail()}")
     assert "USHER_ETCD_VERSION" in (joiner.folder / "init.log").read_text()
     assert_eventually(lambda: len(bed.members(pods[0])) == 3, "its entry is gone")
-    assert joiner.launch()["state"] == "refused"
+    assert_eventually(lambda: joiner.launch()["state"] == "refused", "the start plan follows the log")
     check_unhurt(bed, pods, writer)
 
 

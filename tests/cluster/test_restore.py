@@ -90,6 +90,7 @@ def test_after_all_volumes_are_lost(bed):
     assert "snapshot in --restore-from" in told[-1]
     pods[0].permit(f"forget={before[0]:x}")
     wait_until(lambda: "no-snapshot" in (pods[0].folder / "init.log").read_text(), "the founder waits for the snapshot")
+    wait_until((pods[0].plan / "launch").exists, "the start plan follows the log")
     assert "claim" not in bed.record() and pods[0].launch()["state"] == "hold"
     file.rename(bed.folder / "none.db")
     wait_until(lambda: all([pod.go_on() for pod in pods]), "both have started")
