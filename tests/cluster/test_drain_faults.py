@@ -22,8 +22,9 @@ pytestmark = [pytest.mark.slow, drains]
 REFUSED = "unhealthy cluster"
 
 
-def wait_logged(pod, text):
-    wait_until(lambda: text in (pod.folder / "sidecar.log").read_text(), f"{pod.name} logs '{text}'")
+def wait_logged(pod, *alternatives):
+    log = pod.folder / "sidecar.log"
+    wait_until(lambda: any(text in log.read_text() for text in alternatives), f"{pod.name} logs one of {alternatives}")
 
 
 def restart_etcd(pods, leave_first=False):
@@ -125,7 +126,7 @@ def test_a_further_scale_down_does_not_rely_on_a_drained_member(bed, api):  # no
     with stalled_drain(api, pods):
         api.replicas = 1
         with terminating(api, pods[1:3]):
-            wait_logged(pods[1], "2 of 3 voters are healthy")
+            wait_logged(pods[1], "2 of 3 voters are healthy", "leave-dead-first")  # the second, if the drained etcd has already exited
             pods[3].etcd.kill()
             pods[3].sidecar.signal(signal.SIGCONT)
             wait_members(bed, pods[:1])
