@@ -1,12 +1,8 @@
 """What the agent backs up within the chart's memory limit, it restores within that limit."""
-import os
-
 import pytest
-from bed import call
-from bed.client import read_keys
+from bed.client import put_large, read_keys
 from bed.process import wait_until
 from bed.restore import deploy_fixture  # noqa: F401
-from history_workload import b64
 from test_backup_histories import take_snapshot
 from test_continuous_backup import SETTINGS, await_backup
 
@@ -20,16 +16,13 @@ def test_a_large_value_in_the_snapshot_and_in_a_segment(bed, deploy, size):
         pod.wrap, pod.etcd_flags = ["prlimit", f"--rss={64 << 20}"], [f"--max-request-bytes={16 << 20}"]
         return pod
 
-    def put_large(key):
-        response = call(old.client, "/v3/kv/put", {"key": b64(key), "value": b64(os.urandom(size))}, 60)
-        await_backup([old], int(response["header"]["revision"]))
     folder, old, new = bed.folder / "backups", limited("lost"), limited("recovered")
     folder.mkdir()
     lost = deploy([old], env=SETTINGS | {"USHER_SNAPSHOT_TO": f"file:{folder}"}).start()
     await_backup([old])
-    put_large(b"first")
+    await_backup([old], put_large(old.client, "first", size))
     take_snapshot(old, folder)
-    put_large(b"second")
+    await_backup([old], put_large(old.client, "second", size))
     lost.scale_to_zero()
 
     recovered = deploy([new], env={"USHER_RESTORE_FROM": f"file:{folder}"})

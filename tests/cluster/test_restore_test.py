@@ -1,7 +1,6 @@
 """`etcd-usher test-restore` beside its launcher, as in the chart's CronJob: it passes only if the backup restores the live cluster's keys."""
 import hashlib
 import json
-import os
 import re
 import signal
 import subprocess
@@ -11,6 +10,7 @@ from pathlib import Path
 import pytest
 from bed import call
 from bed.bed import LAUNCHER, USHER
+from bed.client import put_large
 from bed.process import Process, wait_until
 from bed.restore import put
 from history_workload import Workload, b64, compact_after_a_put, state_at
@@ -193,7 +193,7 @@ def test_a_missing_segment_fails(bed, folder, index, reason, cause):
 def test_it_has_the_memory_limit_of_a_recovery(bed, folder, size, fits):
     pod = start_member(bed, folder, SETTINGS, etcd_flags=[f"--max-request-bytes={64 << 20}"])
     await_backup([pod])
-    call(pod.client, "/v3/kv/put", {"key": b64(b"large"), "value": b64(os.urandom(size))}, 120)
+    put_large(pod.client, "large", size)
     stop_after_segments(pod, folder)
     assert subprocess.run([*MEMORY_LIMIT, USHER, "snapshot", f"file:{folder}", "--check"], timeout=120, check=False).returncode == 0
     test = RestoreTest(pod, wrap=MEMORY_LIMIT)

@@ -2,10 +2,11 @@
 import base64
 import http.client
 import json
+import os
 import threading
 import time
 
-from .process import IS_CROWDED
+from .process import IS_CROWDED, unless_refused, wait_until
 
 HEADERS = {}  # added to each request: a token, where etcd's auth is on
 HEADERS_OF = {}  # the same for one address alone, instead: members of 3.4 and later ones take no token of each other
@@ -98,6 +99,22 @@ class Writer(threading.Thread):
         for thread in threading.enumerate():
             if isinstance(thread, cls):
                 thread.stop()
+
+
+def put_large(address, key, size):
+    """Creates a key with this many random bytes, and returns its revision.
+
+    On a busy machine, etcd's own request timeout can expire first. It still applies the put, so the request is not repeated."""
+    try:
+        call(address, "/v3/kv/put", {"key": encode(key), "value": base64.b64encode(os.urandom(size)).decode()}, timeout=120)
+    except RuntimeError as error:
+        if "request timed out" not in str(error):
+            raise
+
+    def read():
+        return call(address, "/v3/kv/range", {"key": encode(key), "keys_only": True}, timeout=20).get("kvs")
+    stored, = wait_until(lambda: unless_refused(read), f"etcd has applied the put of {key}")
+    return int(stored["mod_revision"])
 
 
 def read_keys(address, api="/v3"):
