@@ -27,6 +27,15 @@ def fill(pods, times=2, megabytes=20):
     for first in [*range(0, megabytes * 10, 10)] * times:
         wait_until(lambda first=first: unless_refused(lambda: put_megabyte(pods[0], first)), "it is written")
     wait_until(lambda: min(size_of(pod) for pod in pods) > times * megabytes * MB * 0.9, "everybody has written it")
+    for pod in pods:
+        cache_database(pod)
+
+
+def cache_database(pod):
+    """Some kernels evict idle pages early. etcd reads them back one at a time, which can block a compaction for a minute on a busy machine."""
+    with open(f"/proc/{pod.etcd.popen.pid}/root{pod.data}/member/snap/db", "rb") as database:  # the pod may have its own mounts
+        while database.read(MB):
+            pass
 
 
 def size_of(pod):
@@ -37,9 +46,13 @@ def revision_of(pod):
     return int(pod.status()["header"]["revision"])
 
 
+def request_compaction(pod):
+    call(pod.client, "/v3/kv/compaction", {"revision": str(revision_of(pod))}, timeout=20)
+
+
 def compact(pods):
     """By somebody else than us. Each member does it by itself, and counts what is free when something is written."""
-    call(pods[0].client, "/v3/kv/compaction", {"revision": str(revision_of(pods[0]))}, timeout=20)
+    request_compaction(pods[0])
 
     def is_counted():
         call(pods[0].client, "/v3/kv/put", {"key": encode("a"), "value": encode("b")})
@@ -162,7 +175,7 @@ def test_at_a_quiet_hour(bed):
     fill(pods, times=3, megabytes=60)
     writer = Writer(lambda: [pod.client for pod in pods])
     writer.start()
-    compact(pods)
     before = size_of(pods[0])
+    request_compaction(pods[0])  # the agent may defragment a member before compact() would see its free pages
     wait_until(lambda: max(unless_refused(lambda pod=pod: size_of(pod)) or before for pod in pods) < before * 0.75, "all files are small", 200)
     bed.check(pods, writer)
