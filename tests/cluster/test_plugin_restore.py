@@ -286,6 +286,10 @@ def test_a_temporary_pod_checks_when_no_pod_runs(bed, deploy):
         assert dry_run.code == 0 and dry_run.answers[-1]["snapshot_ok"] and kubectl.temporary_pod is None
 
     kubectl.allowed_changes = {"scale"}
-    assert kubectl.usher("restore", "--from", snapshot, "--yes").outcome == COMPLETE
+    restore = kubectl.usher("restore", "--from", snapshot, "--yes")
+    if restore.outcome == (3, "restore-changed"):  # the checks began before the restarted etcd had a leader
+        assert "has one again" in restore.output and not west.request and Cluster.of(pod) == original
+        restore = kubectl.usher("restore", "--from", snapshot, "--yes")
+    assert restore.outcome == COMPLETE
     assert_replaced(original, [pod], has=["kept"])
     assert kubectl.changes == ["scale"] and kubectl.temporary_pod is None
