@@ -39,14 +39,17 @@ static void renew(struct optional_run *run)
     run->deadline = deadline_earlier(run->latest, deadline_in_ms(left_ms));
 }
 
-/* An optional task may be in the middle of its work, so only the core's tasks report again. */
-static void publish(struct sidecar *sidecar)
+/* The running task may have written a warning, but not yet its fields. So the status keeps both as they were, and only
+ * the core's tasks report again, for the probes. */
+static void publish_health(struct sidecar *sidecar)
 {
     for (size_t i = 0; i < task_count; i++)
         if ((task_table[i].flags & TASK_OPTIONAL) == 0 && task_table[i].task->report != NULL)
             task_table[i].task->report(sidecar->memory[i], &sidecar->report);
     sidecar->published_read_at_ms = sidecar->iteration.quorum_read_at_ms;
+    sidecar->publishes_only_health = true;
     sidecar->publish(sidecar->publish_self, sidecar);
+    sidecar->publishes_only_health = false;
 }
 
 /* With `tasks_are_stale`, the tasks' reports would describe another cluster. */
@@ -62,7 +65,7 @@ static void keep_ready(void *self, int64_t call_ms)
     if (!run->has_read_failed && is_worth_renewing(sidecar, call_ms))
         renew(run);
     if (sidecar->published_read_at_ms != iteration->quorum_read_at_ms)
-        publish(sidecar);
+        publish_health(sidecar);
 }
 
 static struct deadline grant(void *self, int64_t wanted_ms)

@@ -358,7 +358,7 @@ static void fill_reports(const struct sidecar *sidecar, struct published_status 
     }
 }
 
-void publish_fill(const struct sidecar *sidecar, struct published_status *out)
+static void fill_all(const struct sidecar *sidecar, struct published_status *out)
 {
     const struct usher *usher = &sidecar->usher;
     const struct settings *settings = usher->settings;
@@ -405,4 +405,12 @@ void publish_fill(const struct sidecar *sidecar, struct published_status *out)
         snprintf(out->leave_text, sizeof out->leave_text, "%s", reason_sentence(sidecar->report.leave));
     fill_reports(sidecar, out);
     out->counters = usher->counters;
+}
+
+void publish_fill(const struct sidecar *sidecar, struct published_status *out)
+{
+    if (sidecar->publishes_only_health)
+        fill_health(sidecar, &out->health);
+    else
+        fill_all(sidecar, out);
 }

@@ -5,7 +5,8 @@
 #include "usher/settings/settings.h"
 #include "usher/status/published_status.h"
 
-/* Copies the main loop's state. `out` is zeroed, or the previous status, whose responses are kept for a while. */
+/* Copies the main loop's state. `out` is zeroed, or the previous status, whose responses are kept for a while.
+ * With `publishes_only_health`, it changes only what the probes need. */
 void publish_fill(const struct sidecar *sidecar, struct published_status *out);
 
 /* Records a survey's signs, and the status that the member reported in it, if any. */

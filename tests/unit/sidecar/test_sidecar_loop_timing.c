@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -367,6 +368,51 @@ static void a_quick_optional_task_costs_no_read(void **state)
     assert_int_equal(fake.polls, 0);
 }
 
+static unsigned auth_checks;
+
+/* Authentication is disabled, enabled, and disabled again. Each answer is so late that the loop renews its read. */
+static enum tri changing_auth_check(void *self, const char *address, struct deadline deadline)
+{
+    (void)self, (void)address, (void)deadline;
+    fake_clock_advance(OPTIONAL_CALL_MS);
+    return ++auth_checks == 2 ? TRI_YES : TRI_NO;
+}
+
+static bool has_warning(enum reason reason)
+{
+    for (size_t i = 0; i < last.warning_count; i++)
+        if (strstr(last.warnings[i], reason_sentence(reason)) != NULL)
+            return true;
+    return false;
+}
+
+static void publish_and_compare_auth(void *self, const struct sidecar *source)
+{
+    publish(self, source);
+    assert_int_equal(has_warning(REASON_AUTH_DISABLED), last.tasks.auth_is_enabled == TRI_NO);
+}
+
+static bool stops_after_three_auth_checks(void *self)
+{
+    (void)self;
+    return auth_checks >= 3 || iterations > 1000;
+}
+
+/* The task writes its warning, sends an event, and only then sets its field. The loop publishes in between. */
+static void a_warning_is_published_together_with_its_fields(void **state)
+{
+    (void)state;
+    get_ready();
+    snprintf(fake.settings.tls.user, NAME_BYTES, "root");
+    fake.world.maintenance.auth_is_enabled = changing_auth_check;
+    fake.world.clock.is_stopping = stops_after_three_auth_checks;
+    sidecar.publish = publish_and_compare_auth;
+    run_iterations();
+    assert_int_equal(auth_checks, 3);
+    assert_true(has_warning(REASON_AUTH_DISABLED));
+    assert_int_equal(unready, 0);
+}
+
 /* A full poll takes several round trips, and a progress check only one. Our learner's progress is checked until its
  * promotion, using the result of the first poll. */
 static void a_learner_is_promoted_after_one_full_poll(void **state)
@@ -441,6 +487,7 @@ int main(void)
                                               TEST(only_a_read_by_our_member_keeps_it_ready),
                                               TEST(a_quick_optional_task_costs_no_read),
                                               TEST(slow_reads_of_the_loop_do_not_starve_an_optional_task),
+                                              TEST(a_warning_is_published_together_with_its_fields),
                                               TEST(a_learner_is_promoted_after_one_full_poll),
                                               TEST(a_restart_is_quick_if_nothing_depends_on_etcds_exit)};
     return cmocka_run_group_tests_name("sidecar_loop_timing", tests, NULL, NULL);

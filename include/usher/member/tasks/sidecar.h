@@ -59,6 +59,7 @@ struct sidecar {
 
     int64_t published_read_at_ms; /* the linearizable read that /readyz last got */
     int64_t poll_ms;              /* how long the poll of this iteration took */
+    bool publishes_only_health;   /* an optional task is in the middle of its work */
 
     struct poll_state poll;
     void *memory[SIDECAR_TASKS_MAX]; /* per-task state, indexed like sidecar/task_table.c */
