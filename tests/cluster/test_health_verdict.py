@@ -134,6 +134,7 @@ def test_the_indexes_of_a_replaced_cluster_leave_no_member_behind(bed, deploy):
     snapshot = save_snapshot(west, "before.db")
     wait_for_healthy_voters(pods[0], 3)
     time.sleep(SURVEY_S)
+    pods[0].await_iterations()
     assert [member["is_healthy"] for member in members_seen_by(pods[0])] == [True] * 3
     assert west.kubectl.usher("restore", "--from", f"file:{snapshot}", "--allow-older", "--yes").outcome == COMPLETE
     until = time.monotonic() + SURVEY_S + 10
@@ -185,6 +186,7 @@ def test_a_certificate_check_without_a_response_does_not_release_the_hold(bed, u
     wait_until_held(held, hook, "peer-certificate-untrusted", "delaying this restart")
     held.etcd.signal(signal.SIGSTOP)
     time.sleep(8)
+    held.await_iterations()
     held.etcd.signal(signal.SIGCONT)
     assert_stays_held(held, hook, 1)
     hook.kill()

@@ -42,6 +42,7 @@ def test_the_janitor(bed):
     follower = next(pod for pod in west[1:] if pod is not leader)
     follower.kill()
     time.sleep(AFTER + 15)
+    leader.await_iterations()
     assert members(west) == 3  # --min-voters
     follower.start_and_wait()
     east[0].start_and_wait()
@@ -62,6 +63,7 @@ def test_a_member_that_only_its_peers_reach(bed):
     time.sleep(AFTER - 3)
     east[0].etcd.kill()
     time.sleep(12)
+    leader_of(west).await_iterations()
     assert members(west) == 4, [log_of(pod, "janitor-remove") for pod in west]
     east[0].start_etcd()
     east[0].wait_ready()
@@ -82,3 +84,5 @@ def test_a_broken_way_between_two(bed, network):
     while time.monotonic() - began < AFTER * 1.6:
         assert members(west) == 4, (time.monotonic() - began, [log_of(pod, "janitor-remove") for pod in west])
         time.sleep(1)
+    leader.await_iterations()
+    assert members(west) == 4, [log_of(pod, "janitor-remove") for pod in west]

@@ -94,7 +94,10 @@ def test_the_wait_outlasts_writes_restarts_and_an_outage(bed, pods, stopped):
     member = wait_for_mark(newest)
 
     overtake(old[0])
-    time.sleep(3)
+    if stopped == "etcd":
+        newest.await_iterations(3)
+    else:
+        time.sleep(3)  # init publishes no count of its polls
     assert newest.launch()["state"] == "hold"
     assert_a_new_pod_waits(newest)
     newest.permit(f"start={member}")
