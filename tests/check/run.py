@@ -154,22 +154,22 @@ class Check:
         is_ready = suites and not self.is_interrupted and (kind not in TOOLS or self.build(f"{kind.name.lower()}-tools", TOOLS[kind]))
         return iter(suites if is_ready else [])
 
-    def run_side_by_side(self, *queues):
-        threads = [threading.Thread(target=self.work, args=(queue,)) for queue in queues]
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            thread.join()
+    def start(self, queue):
+        thread = threading.Thread(target=self.work, args=(queue,))
+        thread.start()
+        return thread
 
     def run(self):
         """Each core runs one suite at a time. Beside them, one suite that only computes gets the CPU time that they leave.
 
-        The suites on pods leave the most, so they come before the scenarios on etcd."""
+        It needs no tools, so it also gets what their builds leave. The suites on pods leave the most, so they come before the scenarios on etcd."""
         if len(self.reused) == len(self.suites) or not self.build("programs", PROGRAMS):
             return
-        quick, pods, cluster, computing = map(self.queue_of, (Kind.QUICK, Kind.PODS, Kind.CLUSTER, Kind.COMPUTING))
-        queues = [chain(quick, pods if core < MOST_SUITES_ON_PODS else (), cluster) for core in range(self.cores)]
-        self.run_side_by_side(*queues, computing)
+        threads = [self.start(self.queue_of(Kind.COMPUTING))]
+        quick, pods, cluster = map(self.queue_of, (Kind.QUICK, Kind.PODS, Kind.CLUSTER))
+        threads += [self.start(chain(quick, pods if core < MOST_SUITES_ON_PODS else (), cluster)) for core in range(self.cores)]
+        for thread in threads:
+            thread.join()
 
     def summarize(self, others):
         """Returns the exit status. `others` has the suites that were not asked for, under the target that runs them."""
