@@ -1,0 +1,3 @@
+module etcd-usher/charts
+
+go 1.26.0

@@ -1,0 +1,143 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// cleanupLimit is the time that each function of AtExit gets.
+const cleanupLimit = time.Minute
+
+// Outcome is how a command has ended.
+type Outcome struct {
+	Code    Code
+	Message string // the error that the user has read; empty after a success
+}
+
+// SetResult sets the object that --output=json prints, also if the command then fails. It is a json.RawMessage, or a
+// value for encoding/json. Without one, the result has only "ok" and "message".
+func (s *Session) SetResult(result any) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.result = result
+}
+
+// AtExit registers a function that runs after the command has ended and its error is printed, also after Ctrl-C. The
+// last one registered runs first. It gets a new context, and may still call SetResult.
+func (s *Session) AtExit(handler func(ctx context.Context, outcome Outcome)) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.exitHandlers = append(s.exitHandlers, handler)
+}
+
+// TreatTerminationAsInterrupt makes SIGTERM and SIGHUP exit with Interrupted, as they do with --output=json.
+// Otherwise their exit code is 128 plus the number of the signal, as a shell reports it.
+func (s *Session) TreatTerminationAsInterrupt() {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.treatsTermAsStop = true
+}
+
+// Run runs the command, prints its error and its result, and returns the exit code. A signal cancels the command's
+// context. If the command then returns an error, the message is "interrupted", followed by the State.
+func (s *Session) Run(command func(ctx context.Context) error) Code {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	stopWatching := watchSignals(cancel)
+	err := command(ctx)
+	if received := stopWatching(); received != nil && err != nil {
+		err = s.interruption(received)
+	}
+	s.Progress("")
+	outcome := s.Report(err)
+	s.runExitHandlers(outcome)
+	if s.JSON {
+		return s.printResult(outcome)
+	}
+	return outcome.Code
+}
+
+// watchSignals calls onSignal for the first signal. The returned function ends the watch, and returns that signal.
+func watchSignals(onSignal func()) (stop func() os.Signal) {
+	signals, first := make(chan os.Signal, 1), make(chan os.Signal, 1)
+	for _, each := range []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP} {
+		if !signal.Ignored(each) { // as under nohup
+			signal.Notify(signals, each)
+		}
+	}
+	go func() {
+		received, ok := <-signals
+		if ok {
+			onSignal()
+		}
+		first <- received
+	}()
+	return func() os.Signal {
+		signal.Stop(signals)
+		close(signals)
+		return <-first
+	}
+}
+
+func (s *Session) interruption(received os.Signal) error {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	code := Interrupted
+	if number, ok := received.(syscall.Signal); ok && !s.JSON && !s.treatsTermAsStop {
+		code = Code(128 + int(number))
+	}
+	return &Error{Code: code, Message: Sentences("interrupted.", s.state)}
+}
+
+// Report prints the error, if there is one. Run does that for a command, so only the parser calls it.
+func (s *Session) Report(err error) Outcome {
+	if err == nil {
+		return Outcome{}
+	}
+	outcome := Outcome{Code: CodeOf(err), Message: err.Error()}
+	if exit, ok := errors.AsType[*Error](err); ok && exit.NeedsHelp {
+		outcome.Message += "\nSee `" + Sentences("kubectl usher", s.Command, "--help") + "`."
+	}
+	if outcome.Message != "" {
+		s.Warnf("%s", outcome.Message)
+	}
+	return outcome
+}
+
+func (s *Session) runExitHandlers(outcome Outcome) {
+	s.mutex.Lock()
+	handlers := slices.Clone(s.exitHandlers)
+	s.mutex.Unlock()
+	for _, handler := range slices.Backward(handlers) {
+		ctx, cancel := context.WithTimeout(context.Background(), cleanupLimit)
+		handler(ctx, outcome)
+		cancel()
+	}
+	s.Progress("")
+}
+
+// printResult returns the exit code. A script that gets no result must not see a success.
+func (s *Session) printResult(outcome Outcome) Code {
+	s.mutex.Lock()
+	result := s.result
+	s.mutex.Unlock()
+	if result == nil {
+		result = struct {
+			OK      bool    `json:"ok"`
+			Message *string `json:"message"`
+		}{outcome.Code == Success, Nullable(outcome.Message)}
+	}
+	encoder := json.NewEncoder(s.streams.Out)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(result); err != nil {
+		s.Warnf("cannot print the result: %v", err)
+		return max(outcome.Code, Failed)
+	}
+	return outcome.Code
+}
