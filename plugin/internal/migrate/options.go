@@ -1,0 +1,62 @@
+package migrate
+
+import (
+	"strings"
+
+	"etcd-usher/plugin/internal/cli"
+	"etcd-usher/plugin/internal/command"
+)
+
+// noSnapshot is the value of --snapshot that skips the snapshot.
+const noSnapshot = "none"
+
+// Options holds the flags of a migration, except those that name the two sites.
+type Options struct {
+	Members string // the number of target members; empty is as many as the source has
+
+	clients       string // "moved" skips the question
+	snapshot      string // a file, or noSnapshot; empty is the default
+	keep          string // a number of revisions; empty is no compaction
+	ignoredChecks string // separated by commas
+	isRollback    bool
+}
+
+// Flags describes the options, with --yes and --dry-run.
+func (o *Options) Flags(env *command.Env) []command.Flag {
+	return []command.Flag{
+		{Name: "members", Value: "N", Set: command.StoreText(&o.Members),
+			Help: "the number of target members (default: as many as the source has)"},
+		{Name: "clients", Value: "ask|moved", Set: command.StoreText(&o.clients),
+			Help: "moved: all clients use the target, so do not ask (default: ask)"},
+		{Name: "snapshot", Value: command.File, Set: command.StoreText(&o.snapshot),
+			Help: "the snapshot file, or none (default: etcd-before-the-move-TIME.db,\n" +
+				"or the source's backup location if its backups are encrypted)"},
+		{Name: "keep", Value: "N", Set: command.StoreText(&o.keep),
+			Help: "first compact all but the last N revisions (default: no compaction)"},
+		{Name: "ignore-checks", Value: "NAMES", Set: o.ignoreChecks,
+			Help: "continue even if these preflight checks fail (comma-separated)"},
+		{Name: "back", Set: command.StoreTrue(&o.isRollback),
+			Help: "roll back: add the source's members again, and remove the target's"},
+		env.YesFlag("has no effect; use --clients=moved to skip the question"),
+		env.DryRunFlag("print the plan, and change nothing"),
+	}
+}
+
+func (o *Options) ignoreChecks(names string) error {
+	if o.ignoredChecks != "" {
+		o.ignoredChecks += ","
+	}
+	o.ignoredChecks += names
+	return nil
+}
+
+// Check returns a usage error if --members or --keep is not a number.
+func (o *Options) Check() error {
+	if strings.Trim(o.Members+o.keep, "0123456789") != "" {
+		return cli.Exitf(cli.Usage, "--members and --keep take a number")
+	}
+	if strings.HasPrefix(o.Members, "0") {
+		return cli.Exitf(cli.Usage, "--members takes a number of at least 1, without leading zeros")
+	}
+	return nil
+}
