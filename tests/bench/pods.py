@@ -14,6 +14,7 @@ import time
 from pathlib import Path
 
 from bed.bed import ROOT
+from bed.plugin import PLUGIN
 from measure import middle
 from probes import memory_mib
 
@@ -109,7 +110,7 @@ def rescue(table, figure, _quick):
     """Two of three nodes are switched off, and the user types what `kubectl usher status` prints."""
     with fresh_lab(3, node_grace_s=50) as lab, concurrent.futures.ThreadPoolExecutor() as pool:  # Kubernetes' default since 1.32
         env, status_s = lab.env(), []
-        env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
+        env["PATH"] = f"{PLUGIN.parent}:{env['PATH']}"
 
         def advised_command():
             began = time.monotonic()

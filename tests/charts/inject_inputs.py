@@ -6,8 +6,8 @@ from pathlib import Path
 
 import charts
 import yaml
+from bed.plugin import PLUGIN
 
-PLUGIN = Path(charts.ROOT) / "plugin/kubectl-usher"
 IMAGE = "registry.example/etcd-usher:1"
 PLAIN = """
 apiVersion: apps/v1

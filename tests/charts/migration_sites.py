@@ -9,7 +9,7 @@ import uuid
 import charts
 from api_releases import FOREIGN_KINDS
 from chart_values import PRODUCTION_FILE
-from inject_inputs import PLUGIN
+from bed.plugin import PLUGIN
 from object_fields import encoded
 
 KINDS = "secrets,services,configmaps,serviceaccounts,roles,rolebindings,statefulsets,cronjobs,networkpolicies,poddisruptionbudgets"

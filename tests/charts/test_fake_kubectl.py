@@ -3,7 +3,6 @@ import itertools
 import json
 import os
 import re
-from pathlib import Path
 
 import charts
 import pytest
@@ -11,12 +10,13 @@ from contract import namespace_in, simulated_set
 
 from bed import jsonpath
 from bed.kubectl import TEMPORARY_POD
+from bed.plugin import SCRIPT
 from bed.process import wait_until
 from chart_values import LAB_IMAGES
 from kubectl_stub import KUBECTL, with_three_pods
 
-PLUGIN = Path(charts.ROOT, "plugin/kubectl-usher").read_text()
-TEMPLATES = {*re.findall(r"'jsonpath=([^']*)'", PLUGIN), *re.findall(r"statefulset_field \S+ '([^']*)'", PLUGIN)}
+SOURCE = SCRIPT.read_text()
+TEMPLATES = {*re.findall(r"'jsonpath=([^']*)'", SOURCE), *re.findall(r"statefulset_field \S+ '([^']*)'", SOURCE)}
 # Templates that the plugin assembles from variables, and cases that the objects of the chart do not have.
 MORE_TEMPLATES = [
     '{.spec.template.spec.initContainers[?(@.name=="usher")].env}{.spec.template.spec.containers[?(@.name=="usher")].env}',
@@ -87,7 +87,7 @@ def test_the_templates_of_the_plugin_on_real_objects(api, tmp_path):
 
 
 def test_the_templates_of_the_plugin_on_real_lists(pair):
-    templates = sorted(template for template in re.findall(r"'jsonpath=([^']*)'", PLUGIN) if ".items" in template and template.count("{range") == 1)
+    templates = sorted(template for template in re.findall(r"'jsonpath=([^']*)'", SOURCE) if ".items" in template and template.count("{range") == 1)
     assert len(templates) > 10
     for selection in (["pods,services,statefulsets"], ["services", "-l", "no-such-label"]):
         found = json.loads(pair.real("get", *selection, "-o", "json").stdout)

@@ -4,7 +4,8 @@ import subprocess
 import charts
 import pytest
 import yaml
-from inject_inputs import IMAGE, PLAIN, PLUGIN, Input, assert_consistent, environment, etcd_set, inject, kustomize, location_of
+from bed.plugin import PLUGIN
+from inject_inputs import IMAGE, PLAIN, Input, assert_consistent, environment, etcd_set, inject, kustomize, location_of
 from object_fields import by_name
 
 PASSWORD = {"secretKeyRef": {"name": "root", "key": "word"}}

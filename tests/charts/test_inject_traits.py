@@ -3,7 +3,8 @@ import shutil
 
 import charts
 import pytest
-from inject_inputs import IMAGE, PLAIN, PLUGIN, Input, environment, etcd_set, inject, kustomize, location_of, settings_of
+from bed.plugin import PLUGIN
+from inject_inputs import IMAGE, PLAIN, Input, environment, etcd_set, inject, kustomize, location_of, settings_of
 from object_fields import by_name
 
 PASSWORD = {"secretKeyRef": {"name": "root", "key": "word"}}

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import charts
 import pytest
-from inject_inputs import PLUGIN
+from bed.plugin import PLUGIN
 
 
 @pytest.fixture(scope="module")

@@ -9,9 +9,8 @@ import charts
 import pytest
 import shapes
 import yaml
+from bed.plugin import PLUGIN
 from object_fields import as_json_list
-
-PLUGIN = Path(charts.ROOT) / "plugin/kubectl-usher-values"
 
 
 @pytest.fixture
@@ -19,7 +18,7 @@ def person(api, namespace):
     """Types it for what is in the namespace: (exit status, the values, the file, what was said beside it)."""
     def types(*words):
         context = api.kubectl("config", "current-context").strip()
-        done = subprocess.run([PLUGIN, "--from", context, "-n", namespace, *words], capture_output=True, text=True, timeout=100, check=False,
+        done = subprocess.run([f"{PLUGIN}-values", "--from", context, "-n", namespace, *words], capture_output=True, text=True, timeout=100, check=False,
                               env={**os.environ, **api.env()})
         print(done.stdout, done.stderr)
         return done.returncode, yaml.safe_load(done.stdout), done.stdout, re.sub(r"(?m)^  .* \(\d+s\)\n", "", done.stderr)  # without progress

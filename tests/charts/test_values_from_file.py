@@ -5,7 +5,7 @@ import charts
 import pytest
 import yaml
 from chart_values import PRODUCTION_FILE
-from inject_inputs import PLUGIN
+from bed.plugin import PLUGIN
 from object_fields import ingress_rules, job_settings
 
 OWN = {

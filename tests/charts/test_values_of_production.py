@@ -3,7 +3,7 @@ import charts
 import pytest
 import yaml
 from chart_values import PRODUCTION_FILE, RECIPIENTS
-from inject_inputs import PLUGIN
+from bed.plugin import PLUGIN
 from migration_sites import SECRETS, Objects
 from object_fields import encoded, ingress_rules, job_settings
 

@@ -2,15 +2,14 @@
 import signal
 import subprocess
 import urllib.request
-from pathlib import Path
 
 import pytest
 from bed.kube_api import pod_object
+from bed.plugin import PLUGIN
 from bed.process import wait_until
 from bed.restore import COMPLETE, save_snapshot
 from bed.restore_steps import start_restore_that_cannot_stop
 
-PLUGIN = Path(__file__).resolve().parents[2] / "plugin/kubectl-usher-status"
 WEB = pod_object({"name": "web", "uid": "web"}, {"name": "web-0"}, {"nodeName": "node", "containers": [{"name": "web"}]}, is_ready=True)
 PUBLISHED_NAMES = {"kind": "Service", "metadata": {"name": "etcd-b", "labels": {"etcd-usher.io/names-of": "etcd"}, "annotations": {
     "etcd-usher.io/addresses": "pod", "etcd-usher.io/refresh": "kubectl usher names --from west --to south"}}}
@@ -30,7 +29,7 @@ def types(bed, context):
     north.add(WEB)
 
     def run(*words):
-        done = subprocess.run([PLUGIN, *words], env=west.kubectl.env, capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
+        done = subprocess.run([f"{PLUGIN}-status", *words], env=west.kubectl.env, capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
         assert not west.kubectl.errors
         return done
     return run

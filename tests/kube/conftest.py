@@ -14,6 +14,7 @@ from lab import Lab  # noqa: E402
 from lab.machine import IS_SAMPLE  # noqa: E402
 from parts import is_in_part  # noqa: E402
 from release import ROOT, Release, Writer  # noqa: E402
+from bed.plugin import PLUGIN  # noqa: E402 (release.py completes the path)
 from production import reset_client  # noqa: E402 (release.py completes the path)
 from shared_release import SharedRelease  # noqa: E402
 
@@ -166,7 +167,7 @@ def cluster(town, namespace, tmp_path):
 def env(town, namespace, tmp_path):
     """The environment of a user who has the plugin, and whose context selects the test's namespace."""
     variables = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
-    return {**variables, "PATH": f"{ROOT / 'plugin'}:{variables['PATH']}"}
+    return {**variables, "PATH": f"{PLUGIN.parent}:{variables['PATH']}"}
 
 
 @pytest.fixture

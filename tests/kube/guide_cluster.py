@@ -4,8 +4,9 @@ import ssl
 import time
 
 import guides
+from bed.plugin import PLUGIN
 from counting_writer import CountingWriter
-from release import ROOT, Release, assert_no_outage, client
+from release import Release, assert_no_outage, client
 
 TLS_GUIDE = "docs/tls.md"
 
@@ -16,7 +17,7 @@ class Cluster:
     def __init__(self, lab, namespace, folder):
         self.release, self.folder = Release(lab, namespace), folder
         self.env = guides.kubeconfig(folder / "kubeconfig", namespace, town=lab)
-        self.env["PATH"] = f"{ROOT / 'plugin'}:{self.env['PATH']}"
+        self.env["PATH"] = f"{PLUGIN.parent}:{self.env['PATH']}"
         self.shell = self.guide(TLS_GUIDE).shell
 
     def guide(self, name, **words):

@@ -5,8 +5,9 @@ import re
 import time
 
 import guides
+from bed.plugin import PLUGIN
 from clients import FAILURES
-from release import OUTAGE_S, ROOT, Release, client
+from release import OUTAGE_S, Release, client
 from restores import cluster_id
 from scenario.backups import Backups
 from scenario.ledger import Ledger
@@ -62,7 +63,7 @@ class User(contextlib.ExitStack):
         self.target.name = "etcd-b"
         self.callback(lab.kubectl, "delete", "namespace", self.target.namespace, "--wait=false", "--ignore-not-found")
         self.env = guides.kubeconfig(folder / "kubeconfig", namespace, west=lab, east=lab)
-        self.env["PATH"] = f"{ROOT / 'plugin'}:{self.env['PATH']}"
+        self.env["PATH"] = f"{PLUGIN.parent}:{self.env['PATH']}"
         self.backups = self.enter_context(contextlib.closing(Backups(lab, folder)))
         self.application = self.cluster = None
         self.voters = 3

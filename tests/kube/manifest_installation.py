@@ -5,8 +5,9 @@ import subprocess
 from pathlib import Path
 
 import guides
+from bed.plugin import PLUGIN
 from member_lists import members_of
-from release import ROOT, call, probe
+from release import call, probe
 from rendered_manifest import NAMESPACE, Manifest, ManifestRelease
 
 FOLDERS = [Path(__file__).with_name("manifests"), *filter(None, [os.environ.get("USHER_MANIFESTS")])]
@@ -26,7 +27,7 @@ class Installation:
         self.manifest.create_certificates(self.release, folder)
 
     def usher(self, *words, text="", code=0):
-        done = subprocess.run([ROOT / "plugin/kubectl-usher", *words], input=text, env=self.env, capture_output=True, text=True, timeout=400)
+        done = subprocess.run([PLUGIN, *words], input=text, env=self.env, capture_output=True, text=True, timeout=400)
         print(done.stderr)
         assert done.returncode == code, done.stdout + done.stderr
         return done.stdout

@@ -7,8 +7,8 @@ import subprocess
 import threading
 
 import guides
+from bed.plugin import PLUGIN
 from bed.process import WaitExpired, wait_until
-from release import ROOT
 
 
 class PluginUser:
@@ -17,7 +17,7 @@ class PluginUser:
     def __init__(self, folder, namespace, west, east):
         self.folder, self.namespace, self.output = folder, namespace, ""
         self.env = guides.kubeconfig(folder / "kubeconfig", namespace, west=west, east=east)
-        shutil.copytree(ROOT / "plugin", folder / "bin")
+        shutil.copytree(PLUGIN.parent, folder / "bin")
         self.env["PATH"] = f"{folder / 'bin'}:{self.env['PATH']}"
 
     def usher(self, *words, killed_after=None, killed_when=None, killed_on=None, answers="", stderr=subprocess.STDOUT):

@@ -5,8 +5,9 @@ import subprocess
 import time
 from pathlib import Path
 
+from bed.plugin import PLUGIN
 from guides import kubeconfig
-from release import ROOT, claims, read_keys
+from release import claims, read_keys
 
 ADVICE = re.compile(r"run\s+`(kubectl usher [^`]+)`")
 
@@ -16,7 +17,7 @@ class Shell:
 
     def __init__(self, lab, namespace, folder):
         self.folder, self.env = folder, kubeconfig(folder / "kubeconfig", namespace, here=lab)
-        self.env["PATH"] = os.pathsep.join((str(ROOT / "plugin"), self.env["PATH"]))
+        self.env["PATH"] = os.pathsep.join((str(PLUGIN.parent), self.env["PATH"]))
 
     def run(self, line, status=0):
         """Returns both output streams. With status=None, any exit status is accepted."""

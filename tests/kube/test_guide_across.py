@@ -3,18 +3,17 @@ happens to a side that is lost for good, installed anew, or loses its record."""
 import itertools
 import os
 import time
-from pathlib import Path
 
 import guides
 import pytest
 from aliased import AliasedLab
+from bed.plugin import PLUGIN
 from lab import connect
 from release import OUTAGE_S, Release
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
 GUIDE = "docs/across-clusters.md"
 ZONES = ("west.example", "east.example", "north.example")
-PLUGINS = Path(__file__).resolve().parents[2] / "plugin"
 
 
 @pytest.fixture(scope="module")
@@ -30,7 +29,7 @@ def labs():
 def walk_in(space, folder, labs):
     """Somebody with the three contexts, who has typed nothing yet, and the three releases to come."""
     env = guides.kubeconfig(folder / "kubeconfig", "default", **dict(zip(("west", "east", "north"), labs)))
-    env["PATH"] = f"{PLUGINS}:{env.get('PATH', os.environ['PATH'])}"
+    env["PATH"] = f"{PLUGIN.parent}:{env.get('PATH', os.environ['PATH'])}"
     words = dict(zip(("WEST-ZONE", "EAST-ZONE", "NORTH-ZONE"), ZONES))
     return guides.Walk(GUIDE, folder, env, {"NAMESPACE": space, "YOUR": "ghcr.io/etcd-usher", **words}), [Release(lab, space) for lab in labs]
 

@@ -5,8 +5,9 @@ import re
 
 import guides
 import pytest
+from bed.plugin import PLUGIN
 from guides import type_line
-from release import ROOT, Release
+from release import Release
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
 GUIDE = "docs/applications.md"
@@ -16,7 +17,7 @@ IMAGE = "--set usher.image.repository=ghcr.io/etcd-usher/etcd-usher"
 def start(town, namespace, folder, values=""):
     town.kubectl("label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
     walk = guides.Walk(GUIDE, folder, guides.kubeconfig(folder / "kubeconfig", namespace, town=town), {"APP_NAMESPACE": "default"})
-    walk.env["PATH"] = f"{ROOT / 'plugin'}:{walk.env['PATH']}"
+    walk.env["PATH"] = f"{PLUGIN.parent}:{walk.env['PATH']}"
     notes = type_line(walk, f"helm install etcd charts/etcd {IMAGE} {values}")
     walk.save_values()
     release = Release(town, namespace).wait_ready(3)

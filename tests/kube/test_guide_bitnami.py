@@ -4,8 +4,9 @@ from pathlib import Path
 
 import guides
 import pytest
+from bed.plugin import PLUGIN
 from member_lists import voters
-from release import ROOT, Release, assert_no_outage
+from release import Release, assert_no_outage
 
 HERE = Path(__file__).parent
 GUIDE = "docs/from-bitnami.md"
@@ -17,7 +18,7 @@ def walk(town, tmp_path):
     town.kubectl("create", "namespace", space)
     env = guides.kubeconfig(tmp_path / "kubeconfig", "default", town=town)
     (tmp_path / "bin").mkdir()
-    (tmp_path / "bin/kubectl-usher").symlink_to(ROOT / "plugin/kubectl-usher")
+    (tmp_path / "bin/kubectl-usher").symlink_to(PLUGIN)
     env["PATH"] = f"{tmp_path / 'bin'}:{env['PATH']}"
     yield guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": space, "OLD": "db-etcd", "YOUR": "ghcr.io/etcd-usher"})
     town.kubectl("delete", "namespace", space, "--wait=false")

@@ -6,6 +6,7 @@ import tarfile
 
 import guides
 import pytest
+from bed.plugin import PLUGIN
 from certificates import Authority
 from production import PASSWORD, enable_auth
 from release import ROOT, Release, call, claims, client, encode, read_keys
@@ -23,7 +24,7 @@ def user_of(release, folder):
     """Has a kuberc that makes `kubectl delete` ask first."""
     shell = Shell(release.lab, release.namespace, folder)
     plugin = folder / "store/kubectl-usher"
-    subprocess.run([ROOT / "packaging/pack-plugin", ROOT / "plugin/kubectl-usher", plugin.parent], check=True)
+    subprocess.run([ROOT / "packaging/pack-plugin", PLUGIN, plugin.parent], check=True)
     (folder / "bin").mkdir()
     for name in ("kubectl-usher", "kubectl_complete-usher"):
         (folder / "bin" / name).symlink_to(plugin)

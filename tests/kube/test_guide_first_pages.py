@@ -9,8 +9,9 @@ import guides
 import pytest
 import yaml
 from agent_containers import REGISTRY
+from bed.plugin import PLUGIN
 from prometheus_kinds import add_prometheus_kinds
-from release import ROOT, Release, assert_eventually, assert_writes_continue, claims, client
+from release import Release, assert_eventually, assert_writes_continue, claims, client
 from s3_server import KEY
 
 README, CHECKLIST, ON_CALL = "README.md", "docs/production.md", "docs/on-call.md"
@@ -23,7 +24,7 @@ def compare_only_states(walk, where):
 
 
 def test_readme(town, namespace, env, tmp_path):
-    shutil.copytree(ROOT / "plugin", tmp_path / "plugin", symlinks=True)
+    shutil.copytree(PLUGIN.parent, tmp_path / "plugin", symlinks=True)
     walk, release = guides.Walk(README, tmp_path, env, {"YOUR": REGISTRY, "CHART": str(foreign_charts.OWN.path)}), Release(town, namespace, plain=True)
     compare_only_states(walk, "Install it on Kubernetes")
     printed = walk.run("Install it on Kubernetes")

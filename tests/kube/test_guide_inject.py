@@ -8,10 +8,11 @@ import guides
 import pytest
 import yaml
 from agent_containers import assert_agent_is_gone, pods_with_agent
+from bed.plugin import PLUGIN
 from member_lists import members_at, members_of
 from production import enable_auth
 from prometheus_kinds import prometheus_kind
-from release import ROOT, Release, call, claims, encode, probe
+from release import Release, call, claims, encode, probe
 from s3_server import KEY
 
 GUIDE = "docs/drop-in.md"
@@ -29,7 +30,7 @@ def user_of(lab, images, namespace, tmp_path):
     """user_of(chart) returns a user with the plugin and the chart's Secrets, and the release that the user will install."""
     def begin(chart):
         (tmp_path / "bin").mkdir()
-        shutil.copy(ROOT / "plugin/kubectl-usher", tmp_path / "bin")
+        shutil.copy(PLUGIN, tmp_path / "bin")
         env = guides.kubeconfig(tmp_path / "kubeconfig", "default", lab=lab)
         env["PATH"] = f"{tmp_path / 'bin'}:{env['PATH']}"
         words = {"CHART": str(chart.path), "NAMESPACE": namespace, "STATEFULSET": chart.statefulset, "IMAGE": "etcd-usher:test"}

@@ -10,7 +10,8 @@ import time
 
 import guides
 import pytest
-from release import ROOT, Release
+from bed.plugin import PLUGIN
+from release import Release
 from release_credentials import etcdctl
 from restores import cluster_id, delete_namespace
 from s3_server import KEY
@@ -66,7 +67,7 @@ def check_recovered(release, walk, lost, keys):
 
 def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):
     env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
-    env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
+    env["PATH"] = f"{PLUGIN.parent}:{env['PATH']}"
     walk = guides.Walk(GUIDE, tmp_path, env, {"NAMESPACE": namespace, "CREDENTIALS": "s3.env", "LOCATION": LOCATION})
     (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")
     backups = {"to": LOCATION, "s3": {"endpoint": s3_url, "secretName": "etcd-backup"}}
@@ -104,7 +105,7 @@ def test_the_bucket_is_enough(town, namespace, s3_url, tmp_path):
 @pytest.mark.parametrize("is_production", [True, False], ids=["production", "defaults"])
 def test_a_rehearsal_has_only_the_values_of_the_release(town, namespace, s3_url, tmp_path, is_production):
     env = guides.kubeconfig(tmp_path / "kubeconfig", namespace, town=town)
-    env["PATH"] = f"{ROOT / 'plugin'}:{env['PATH']}"
+    env["PATH"] = f"{PLUGIN.parent}:{env['PATH']}"
     words = {"CREDENTIALS": "s3.env", "VALUES": "values.yaml", "LOCATION": LOCATION, "KEY_FILE": "backup.key", "REHEARSAL": f"{namespace}-copy"}
     walk = guides.Walk("docs/restore.md", tmp_path, env, words)
     (tmp_path / "s3.env").write_text(f"AWS_ACCESS_KEY_ID={KEY[0]}\nAWS_SECRET_ACCESS_KEY={KEY[1]}\n")

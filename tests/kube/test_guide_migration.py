@@ -6,6 +6,7 @@ from pathlib import Path
 import guides
 import pytest
 from aliased import AliasedLab, create_secrets
+from bed.plugin import PLUGIN
 from lab import connect
 from member_lists import voters
 from migration_steps import ProductionWalk
@@ -113,7 +114,7 @@ def test_from_a_set_of_ones_own(sides, tmp_path):
     guides.with_shell(sides[0])
     shutil.copy(HERE / "own-set.yaml", tmp_path / "etcd.yaml")
     walk, west, east, link = start(sides, tmp_path, "etcd", plain=True)
-    walk.env["PATH"] = f"{guides.ROOT / 'plugin'}:{walk.env['PATH']}"
+    walk.env["PATH"] = f"{PLUGIN.parent}:{walk.env['PATH']}"
     west.selector = "app=etcd,statefulset.kubernetes.io/pod-name"
     west.kubectl("apply", "-f", tmp_path / "etcd.yaml")
     west.wait_ready(3)

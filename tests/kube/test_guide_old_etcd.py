@@ -10,6 +10,7 @@ import pytest
 import yaml
 from bed.bed import BUILD, etcd_binary
 from bed.client import Writer, read_keys
+from bed.plugin import PLUGIN
 from lab import Lab, make_image, with_libraries
 from lab.image import etcd_image, people
 from lab.machine import Machine
@@ -133,7 +134,7 @@ def test_one_command(town, tmp_path):
     endpoints = ",".join(f"http://db-etcd-{number}.db-etcd-headless:2379" for number in range(3))
     town.helm("install", "etcd", ROOT / "charts/etcd", "-n", "shop", "--set", "replicaCount=0,image.tag=v3.4.45", "--set", f"join.endpoints={{{endpoints}}}")
     writer = new.write([old], api="/v3beta")
-    done = subprocess.run([ROOT / "plugin/kubectl-usher", "move", "-n", "shop", "--from-set=db-etcd", "--to-set=etcd", "--clients=moved", "--snapshot=before.db"], cwd=tmp_path,
+    done = subprocess.run([PLUGIN, "move", "-n", "shop", "--from-set=db-etcd", "--to-set=etcd", "--clients=moved", "--snapshot=before.db"], cwd=tmp_path,
                           env=guides.kubeconfig(tmp_path / "kubeconfig", "shop", town=town), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=500, check=False)
     print(done.stdout)
     assert done.returncode == 0, done.stdout

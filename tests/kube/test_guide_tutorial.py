@@ -4,7 +4,8 @@ import shutil
 
 import guides
 import pytest
-from release import ROOT, Release
+from bed.plugin import PLUGIN
+from release import Release
 
 GUIDE = "docs/tutorial.md"
 VARYING = (  # what differs from run to run. Counts and revisions do not
@@ -34,7 +35,7 @@ class Reader(guides.Walk):
 
     def __init__(self, folder, env, namespace):
         super().__init__(GUIDE, folder, env, {})
-        shutil.copytree(ROOT / "plugin", folder / "plugin")
+        shutil.copytree(PLUGIN.parent, folder / "plugin")
         self.namespace, self.shown = namespace, {}
         for block in self.guide.blocks:  # Walk's own comparison ignores the order and all numbers
             self.shown[block.where], block.shown = block.shown, []

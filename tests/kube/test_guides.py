@@ -8,6 +8,7 @@ import time
 import guides
 import pytest
 import yaml
+from bed.plugin import PLUGIN
 from certificates import Authority
 from lab import tools_image
 from prometheus_kinds import prometheus_kind
@@ -127,7 +128,7 @@ def remove_member(release, pod):
 def test_looking_and_alerts(follow):
     walk, release = follow(TROUBLESHOOTING, POD="etcd-1")
     install(walk, release)
-    walk.env["PATH"] = f"{guides.ROOT / 'plugin'}:{walk.env['PATH']}"
+    walk.env["PATH"] = f"{PLUGIN.parent}:{walk.env['PATH']}"
     assert "3 voters" in walk.run("First steps", wait_s=60)
     assert "readyz check passed" in walk.run("First steps / Look at one pod", wait_s=60)
     assert "decision: " in walk.run("First steps / Replay the start decision")
@@ -136,7 +137,7 @@ def test_looking_and_alerts(follow):
     follow("docs/scaling.md", release.namespace)[0].run("When a member is removed")
     follow("docs/security.md", release.namespace)[0].run("RBAC")
     walk, _ = follow(MONITORING, release.namespace, POD="etcd-1")
-    walk.env["PATH"] = f"{guides.ROOT / 'plugin'}:{walk.env['PATH']}"
+    walk.env["PATH"] = f"{PLUGIN.parent}:{walk.env['PATH']}"
     walk.run("Cluster status / From etcd itself")
     walk.run("Metrics and dashboard")
 
@@ -325,7 +326,7 @@ def test_restore(follow, tmp_path, rest):
     """Two of three volumes are lost at once: no quorum, ever again."""
     walk, release = follow(BACKUP if rest == "a snapshot" else RECOVERY)
     (tmp_path / "bin").mkdir()
-    (tmp_path / "bin/kubectl-usher").symlink_to(ROOT / "plugin/kubectl-usher")
+    (tmp_path / "bin/kubectl-usher").symlink_to(PLUGIN)
     walk.env["PATH"] = f"{tmp_path / 'bin'}:{walk.env['PATH']}"
     install(walk, release)
     old, kept = release.record()["data"]["cluster-id"], volume_of(release, "etcd-0")

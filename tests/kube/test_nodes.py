@@ -2,8 +2,9 @@
 import subprocess
 
 import pytest
+from bed.plugin import PLUGIN
 from lab import Lab
-from release import CHART, ROOT, VALUES, Release, probe
+from release import CHART, VALUES, Release, probe
 
 pytestmark = pytest.mark.slow
 
@@ -22,7 +23,7 @@ def apply(release, verb, *settings):
 
 
 def status(release):
-    done = subprocess.run([ROOT / "plugin/kubectl-usher", "status"], env=release.lab.env(), capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run([PLUGIN, "status"], env=release.lab.env(), capture_output=True, text=True, timeout=120, check=False)
     return " ".join(done.stdout.split())
 
 

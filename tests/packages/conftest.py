@@ -1,5 +1,4 @@
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
@@ -8,7 +7,7 @@ import pytest
 pytest.register_assert_rewrite("child_processes", "plugin_user")
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 from bed import Bed  # noqa: E402
-from bed.bed import ROOT  # noqa: E402
+from bed.plugin import PLUGIN  # noqa: E402
 from bed.selection import pytest_configure, pytest_generate_tests  # noqa: E402, F401
 from kubectl_stub import with_three_pods  # noqa: E402
 from plugin_user import User  # noqa: E402
@@ -21,13 +20,10 @@ def bed(request):
     bed.close()
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def shipped(tmp_path_factory):
-    """The plugin, assembled from its sources into the single file that is shipped."""
-    file = tmp_path_factory.mktemp("shipped") / "kubectl-usher"
-    file.write_bytes(subprocess.run([ROOT / "plugin/assemble"], capture_output=True, check=True).stdout)
-    file.chmod(0o755)
-    return file
+    """The plugin as the single file that is shipped, away from the checkout."""
+    return Path(shutil.copy(PLUGIN, tmp_path_factory.mktemp("shipped") / "kubectl-usher"))
 
 
 @pytest.fixture(params=["awk", pytest.param("original-awk", marks=pytest.mark.slow)])

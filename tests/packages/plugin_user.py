@@ -3,10 +3,8 @@ import os
 import shlex
 import subprocess
 
-from bed.bed import ROOT
+from bed.plugin import SCRIPT
 from kubectl_stub import KUBECTL
-
-CHECKOUT = ROOT / "plugin/kubectl-usher"
 
 
 class User:
@@ -41,7 +39,7 @@ class User:
 
 def shell(user, script, text=""):
     """Runs SCRIPT with the plugin's functions."""
-    (user.home / "functions").write_text(user.plugin.read_text().replace('\nmain "$@"\n', "\n"))
+    (user.home / "functions").write_text(SCRIPT.read_text().replace('\nmain "$@"\n', "\n"))
     done = subprocess.run(["bash", "-c", f". ./functions; set -uo pipefail; {script}"], cwd=user.home, input=text, capture_output=True, text=True, timeout=120,
                           env={"PATH": f"{user.home}:{os.environ['PATH']}", "HOME": str(user.home), "BASH_COMPAT": "3.2"})
     assert not done.stderr

@@ -12,7 +12,8 @@ import pytest
 import yaml
 from agent_answers import REPLACES, step
 from bed.bed import ROOT
-from plugin_user import CHECKOUT, User
+from bed.plugin import PLUGIN
+from plugin_user import User
 
 
 @pytest.mark.parametrize("line", ["verify -n prod --context west --kubeconfig=k --as me", "-nprod --context=west --kubeconfig k verify --as=me",
@@ -90,7 +91,7 @@ def test_completion_of_values(user):
 def test_the_released_file_names(user, from_checkout):
     for command in ("names", "status", "values"):
         if from_checkout:
-            (user.home / f"kubectl-usher-{command}").symlink_to(f"{CHECKOUT}-{command}")
+            (user.home / f"kubectl-usher-{command}").symlink_to(f"{PLUGIN}-{command}")
         assert user.run("--help", f"kubectl-usher-{command}")[1].startswith(f"usage: kubectl usher {command} ")
 
 

@@ -2,7 +2,8 @@
 import json
 
 import pytest
-from plugin_user import CHECKOUT, User
+from bed.plugin import PLUGIN
+from plugin_user import User
 
 KUBECTL = r"""#!/bin/sh
 case " $* " in
@@ -22,7 +23,7 @@ esac
 
 @pytest.fixture
 def user(tmp_path):
-    user = User(tmp_path, CHECKOUT)
+    user = User(tmp_path, PLUGIN)
     (tmp_path / "kubectl").write_text(KUBECTL)
     return user
 

@@ -1,7 +1,6 @@
 """The fake kubectl, for a simulated StatefulSet, and the real plugin on top of it.
 
 tests/charts/test_fake_kubectl.py compares it with the real kubectl."""
-import base64
 import contextlib
 import copy
 import dataclasses
@@ -9,7 +8,6 @@ import fnmatch
 import json
 import marshal
 import os
-import re
 import signal
 import socketserver
 import subprocess
@@ -20,12 +18,12 @@ from pathlib import Path
 
 import yaml
 
-from . import jsonpath
-from .bed import ROOT
+from . import kubectl_reads
 from .kube_api import failure, not_found
+from .kubectl_reads import KubectlError, resource_of, server_error, value_of
+from .plugin import PLUGIN
 from .process import DIE_WITH_PARENT, wait_until
 
-PLUGIN = ROOT / "plugin/kubectl-usher"
 CLIENT = f"""#!{sys.executable} -IS
 import marshal, os, socket, sys
 arguments = sys.argv[1:]
@@ -43,23 +41,6 @@ sys.exit(code)
 """
 TEMPORARY_POD = "etcd-errand"
 SUCCESS = 0, b"", b""
-SECRET_VALUE = re.compile(r'go-template={{with .data}}{{with index . "(.*)"}}{{base64decode .}}{{end}}{{end}}')
-
-
-class KubectlError(Exception):
-    """kubectl prints the argument, and exits with 1."""
-
-
-def server_error(answer):
-    return KubectlError(f"Error from server ({answer[1]['reason']}): {answer[1]['message']}")
-
-
-def resource_of(kind):
-    return "persistentvolumeclaims" if kind == "pvc" else kind.removesuffix("s") + "s"
-
-
-def value_of(flag, arguments):
-    return arguments[arguments.index(flag) + 1] if flag in arguments else None
 
 
 def streamed(command, env):
@@ -186,28 +167,14 @@ class Kubectl:
             raise server_error(not_found(resource, name))
         return found
 
-    def _list(self, kinds, label):
-        assert "=" not in (label or ""), "a selector can only name a label"
-        found = [self._find(resource, name) for resource in map(resource_of, kinds.split(",")) for name in [*self.set.names(resource), TEMPORARY_POD]]
-        items = [item for item in found if item and (label is None or label in item["metadata"].get("labels", {}))]
-        return {"items": sorted(items, key=lambda item: (item["kind"], item["metadata"]["name"]))}
-
     def _get(self, arguments):
-        if arguments[0] in self.forbidden:
-            raise server_error(failure(403, "Forbidden", f"{resource_of(arguments[0])} is forbidden"))
-        found = self._list(arguments[0], value_of("-l", arguments)) if arguments[1].startswith("-") else self._find_named(arguments)
-        output = value_of("-o", arguments)
-        if not found:
-            return SUCCESS
-        if output == "json":
-            return 0, json.dumps(found, indent=4).encode() + b"\n", b""
-        if output.startswith("jsonpath="):
-            return 0, jsonpath.render(output.removeprefix("jsonpath="), found).encode(), b""
-        return 0, base64.b64decode(found["data"].get(SECRET_VALUE.fullmatch(output)[1], "")), b""
+        for resource in set(kubectl_reads.requested(arguments)[0]) & set(map(resource_of, self.forbidden)):
+            raise kubectl_reads.forbidden(resource)
+        return 0, kubectl_reads.get(arguments, self._find, lambda resource: [*self.set.names(resource), TEMPORARY_POD]), b""
 
     def _config(self, arguments):
-        assert arguments[0] in ("current-context", "view")
-        return 0, (self.set.namespace + "\n" * (arguments[0] == "current-context")).encode(), b""
+        namespaces = {name: kubectl.set.namespace for name, kubectl in {self.set.namespace: self, **self.contexts}.items()}
+        return 0, kubectl_reads.config(arguments, self.set.namespace, namespaces), b""
 
     def _wait(self, arguments):
         self._find_named(arguments[1].split("/"))

@@ -10,7 +10,7 @@ from .kubectl import TEMPORARY_POD
 class MigratingSet(DeletableSet):
     def find(self, kind, name):
         if kind == "nodes":
-            return {"metadata": {"name": name}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+            return {"kind": "Node", "metadata": {"name": name}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
         return super().find(kind, name)
 
     def _stateful_set_object(self):

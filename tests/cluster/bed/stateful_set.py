@@ -48,7 +48,7 @@ def merged(target, patch):
 
 
 def pod_template(env, secret=(), native_sidecar=True):
-    variables = [{"name": name, "value": value} for name, value in env.items()]
+    variables = [{"name": name, "value": str(value)} for name, value in env.items()]
     variables += [{"name": name, "valueFrom": {"secretKeyRef": {"name": "credentials", "key": name}}} for name in secret]
     agent, init, etcd = {"name": "usher", "image": "etcd-usher", "env": variables}, {"name": "usher-init", "env": variables}, {"name": "etcd"}
     spec = {"initContainers": [init], "containers": [etcd, agent]}
@@ -296,7 +296,8 @@ class StatefulSet:
         return [pod for pod in self.pods if pod in self.running or self._is_wanted(pod)]
 
     def names(self, resource):
-        return {"pods": [pod.name for pod in self.pods], "statefulsets": ["etcd"]}.get(resource, [])
+        return {"pods": [pod.name for pod in self.pods], "persistentvolumeclaims": [f"data-{pod.name}" for pod in self.pods], "statefulsets": ["etcd"],
+                "configmaps": [RECORD], "secrets": ["credentials"]}.get(resource, [])
 
     def find(self, resource, name):
         pod = next((pod for pod in self.pods if name in (pod.name, f"data-{pod.name}")), None)
