@@ -79,13 +79,14 @@ func EnterSelected(ctx context.Context, selection *site.Selection) (Agent, error
 }
 
 // firstToSucceed returns only when all its attempts have ended, so that no kubectl outlives the plugin.
-func firstToSucceed(ctx context.Context, pods []string, attempt func(context.Context, string) (Agent, bool)) (Agent, bool) {
+func firstToSucceed[Pod, Result any](ctx context.Context, pods []Pod, attempt func(context.Context, Pod) (Result, bool)) (Result, bool) {
+	var nothing Result
 	var attempts sync.WaitGroup
 	defer attempts.Wait()
 	ctx, cancel := context.WithTimeout(ctx, QueryLimit)
 	defer cancel()
 
-	successes, failures := make(chan Agent, len(pods)), make(chan struct{}, len(pods))
+	successes, failures := make(chan Result, len(pods)), make(chan struct{}, len(pods))
 	headStartEnds := time.After(headStart)
 	for started, failed, isInOrder := 0, 0, true; failed < len(pods); {
 		for ; started < len(pods) && (started == failed || !isInOrder); started++ {
@@ -106,8 +107,8 @@ func firstToSucceed(ctx context.Context, pods []string, attempt func(context.Con
 		case <-headStartEnds:
 			isInOrder = false
 		case <-ctx.Done():
-			return Agent{}, false
+			return nothing, false
 		}
 	}
-	return Agent{}, false
+	return nothing, false
 }
