@@ -43,7 +43,7 @@ func (o *Options) Open(ctx context.Context, reader agent.Agent, source string) (
 	}
 	file, err := os.Open(source)
 	if err != nil {
-		return nil, cli.Failf("cannot read the snapshot: %v. %s", err, reader.Session.State())
+		return nil, cli.Failf("cannot read the snapshot: %v.", err)
 	}
 	reader.Session.Sayf("uploading %s to %s", source, reader.Pod)
 	input.Source, input.Reader, input.file = "-", io.MultiReader(input.Reader, file), file
