@@ -1,6 +1,8 @@
 package migrate
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"etcd-usher/plugin/internal/cli"
@@ -52,11 +54,34 @@ func (o *Options) ignoreChecks(names string) error {
 
 // Check returns a usage error if --members or --keep is not a number.
 func (o *Options) Check() error {
-	if strings.Trim(o.Members+o.keep, "0123456789") != "" {
+	_, fits := parseCount(cmp.Or(o.Members, "1"))
+	if !fits || strings.Trim(o.keep, "0123456789") != "" {
 		return cli.Exitf(cli.Usage, "--members and --keep take a number")
 	}
 	if strings.HasPrefix(o.Members, "0") {
 		return cli.Exitf(cli.Usage, "--members takes a number of at least 1, without leading zeros")
 	}
 	return nil
+}
+
+// memberCount is the value of --members after Check, or 0 without that flag.
+func (o *Options) memberCount() int {
+	count, _ := parseCount(o.Members)
+	return count
+}
+
+// ignores is true if --ignore-checks names this check.
+func (o *Options) ignores(check string) bool {
+	return slices.Contains(strings.Split(o.ignoredChecks, ","), check)
+}
+
+// preflightFlags are the flags that every run of preflight gets.
+func (o *Options) preflightFlags() []string { return optionalFlag("--ignore-checks", o.ignoredChecks) }
+
+// optionalFlag returns no word for an empty value.
+func optionalFlag(name, value string) []string {
+	if value == "" {
+		return nil
+	}
+	return []string{name + "=" + value}
 }

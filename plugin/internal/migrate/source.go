@@ -1,0 +1,97 @@
+package migrate
+
+import (
+	"context"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"etcd-usher/plugin/internal/agent"
+	"etcd-usher/plugin/internal/kubectl"
+	"etcd-usher/plugin/internal/site"
+)
+
+// sourceCheck lets the agent refuse a source that runs another cluster than the one in the target's join.endpoints.
+// Without it, the migration would scale down the wrong StatefulSet.
+type sourceCheck struct {
+	clusterID string   // hexadecimal; empty if it is unknown, or not needed
+	pod       string   // the pod whose agent was last asked whether it has the flag
+	flags     []string // for that agent
+}
+
+const sourceClusterFlag = "--source-cluster"
+
+// readSourceCluster also checks a source without a ready pod: it looks like one whose members have all been removed.
+func (m *migration) readSourceCluster(ctx context.Context) error {
+	source := m.sites.Source.Quiet()
+	// If this read fails, the pods can still provide the ID, and the first observation reports a lasting failure.
+	set, err := source.StatefulSet(ctx)
+	if err == nil && site.Replicas(set) == 0 {
+		return nil
+	}
+	pods, err := m.sites.Source.Pods(ctx)
+	if err != nil {
+		return m.cannotListPods(site.SourceRole)
+	}
+	if set != nil {
+		m.source.clusterID = clusterInRecord(ctx, source, set)
+	}
+	if pod := representativePod(pods); m.source.clusterID == "" && pod != "" {
+		m.source.clusterID = clusterInPod(ctx, source, pod)
+	}
+	if m.source.clusterID == "" && ctx.Err() == nil {
+		m.warnOfUncheckedSource("its cluster ID cannot be read")
+	}
+	return ctx.Err()
+}
+
+func (m *migration) warnOfUncheckedSource(cause string) {
+	m.Warnf("not checked: whether %s runs the cluster in the target's join.endpoints, because %s.", m.sites.Source.Set, cause)
+}
+
+// sourceFlags returns the flags for the selected agent. It reports false if that has not said whether it has them.
+func (m *migration) sourceFlags(ctx context.Context) (flags []string, isKnown bool) {
+	if m.source.clusterID == "" || m.source.pod == m.agent.Pod {
+		return m.source.flags, true
+	}
+	switch m.agent.Supports(ctx, sourceClusterFlag) {
+	case agent.Supported:
+		m.source.flags = optionalFlag(sourceClusterFlag, m.source.clusterID)
+	case agent.Unsupported:
+		m.source.flags = nil
+		m.warnOfUncheckedSource("the agent in " + m.agent.Pod + " is too old")
+	default:
+		return nil, false
+	}
+	m.source.pod = m.agent.Pod
+	return m.source.flags, true
+}
+
+// clusterInRecord returns nothing if the ID is unknown, for any reason.
+func clusterInRecord(ctx context.Context, source site.Site, set *appsv1.StatefulSet) string {
+	name, isConfigMap := strings.CutPrefix(site.AgentVariable(set, recordVariable), "configmap:")
+	if !isConfigMap {
+		return ""
+	}
+	record, err := kubectl.Get[corev1.ConfigMap](ctx, source.Kubectl, "configmap", name)
+	if err != nil || !clusterIDPattern.MatchString(record.Data["cluster-id"]) {
+		return ""
+	}
+	return record.Data["cluster-id"]
+}
+
+// clusterInPod is for a source without the agent. It returns nothing if the ID is unknown, for any reason.
+func clusterInPod(ctx context.Context, source site.Site, pod string) string {
+	read := func(args ...string) string {
+		ctx, cancel := context.WithTimeout(ctx, agent.QueryLimit)
+		defer cancel()
+		output := newText()
+		_ = source.Kubectl.Stream(ctx, kubectl.Process{Stdout: output}, args...) // only an ID in the output counts
+		return output.String()
+	}
+	if id := clusterInStatus(read("exec", pod, "--", "etcdctl", "endpoint", "status", "--write-out=fields")); id != "" {
+		return id
+	}
+	return clusterInLog(read("logs", pod, "--limit-bytes=65536"))
+}
