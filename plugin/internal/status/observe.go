@@ -1,0 +1,113 @@
+package status
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"etcd-usher/plugin/internal/agent"
+	"etcd-usher/plugin/internal/cli"
+	"etcd-usher/plugin/internal/kubectl"
+	"etcd-usher/plugin/internal/names"
+	"etcd-usher/plugin/internal/site"
+)
+
+const (
+	requestTimeout = "--request-timeout=10s"
+	jsonFlag       = "--output=json"
+)
+
+// observeAll reads the contexts concurrently, because an unreachable cluster takes 10 s to time out.
+func (s *status) observeAll(ctx context.Context, contexts []string) []observation {
+	seen := make([]observation, len(contexts))
+	var reads sync.WaitGroup
+	for i, name := range contexts {
+		each := &seen[i]
+		each.client = s.Kubectl.In(name, s.namespace)
+		reads.Go(func() {
+			pods, err := kubectl.List[corev1.Pod](ctx, each.client.Quiet(), "pods", requestTimeout)
+			each.pods, each.failure = selectPods(pods, s.set), lastLineOf(err)
+		})
+		// The status must not depend on the permission to list Services.
+		reads.Go(func() { each.warning, _ = names.StaleWarning(ctx, each.client.Quiet()) })
+	}
+	reads.Wait()
+	return seen
+}
+
+// lastLineOf is empty only for nil. kubectl logs each failed attempt before its conclusion.
+func lastLineOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	text := err.Error()
+	if failed, ok := errors.AsType[*kubectl.Error](err); ok && failed.Stderr != "" {
+		text = failed.Stderr
+	}
+	return cli.Plain(text[strings.LastIndexByte(text, '\n')+1:])
+}
+
+func (s *status) askAgents(ctx context.Context, seen []observation) reports {
+	if hasSeveralSets(seen) {
+		return s.askEachCluster(ctx, seen)
+	}
+	if output, ok := reportOf(ctx, candidatesOf(seen, ""), s.outputFlag()); ok {
+		return reports{clusters: []report{{output: output}}}
+	}
+	return reports{}
+}
+
+// askEachCluster reports each etcd cluster once. Two StatefulSets have the same cluster during a migration.
+func (s *status) askEachCluster(ctx context.Context, seen []observation) reports {
+	found := reports{areSeveral: true}
+	var reportedIDs []string
+	for _, set := range setsOf(seen...) {
+		candidates := candidatesOf(seen, set)
+		output, ok := reportOf(ctx, candidates, jsonFlag)
+		id := clusterID(output)
+		if id != "" && slices.Contains(reportedIDs, id) {
+			continue
+		}
+		if !s.JSON {
+			output, ok = reportOf(ctx, candidates, s.outputFlag())
+		}
+		if ctx.Err() != nil {
+			break
+		}
+		if ok {
+			reportedIDs, found.clusters = append(reportedIDs, id), append(found.clusters, report{set, output})
+			continue
+		}
+		s.Warnf("no agent of the StatefulSet %s responded, so its state is unknown. For its pods, add --set %s", set, set)
+		if !awaitsMigration(ctx, seen, set) {
+			found.unknown = append(found.unknown, set)
+		}
+	}
+	return found
+}
+
+func reportOf(ctx context.Context, candidates []agent.Agent, outputFlag string) ([]byte, bool) {
+	isValid := agent.IsObject
+	if outputFlag != jsonFlag {
+		isValid = func(output []byte) bool { return len(bytes.TrimSpace(output)) > 0 }
+	}
+	return agent.FirstOutput(ctx, candidates, isValid, "status", outputFlag)
+}
+
+// awaitsMigration is true only if the pods of this name have never started in any context, so they have no cluster.
+func awaitsMigration(ctx context.Context, seen []observation, set string) bool {
+	for _, each := range seen {
+		if len(site.OwnedBy(each.pods, set)) == 0 {
+			continue
+		}
+		if waits, err := (site.Site{Kubectl: each.client, Set: set}).WaitsForSignal(ctx); err != nil || !waits {
+			return false
+		}
+	}
+	return true
+}
