@@ -1,19 +1,18 @@
 """The fake kubectl of tests/cluster against the real one: both run the same commands, and must agree on what the plugin reads in their output."""
-import itertools
+import contextlib
 import json
-import os
 import re
 
 import charts
 import pytest
 from contract import namespace_in, simulated_set
 
+import kubectl_stub
 from bed import jsonpath
 from bed.kubectl import TEMPORARY_POD
 from bed.plugin import SCRIPT
 from bed.process import wait_until
 from chart_values import LAB_IMAGES
-from kubectl_stub import KUBECTL, with_three_pods
 
 SOURCE = SCRIPT.read_text()
 TEMPLATES = {*re.findall(r"'jsonpath=([^']*)'", SOURCE), *re.findall(r"statefulset_field \S+ '([^']*)'", SOURCE)}
@@ -110,35 +109,43 @@ def test_get(pair, words):
     pair.agree("get", *words)
 
 
-def query(fragment):
-    """The only output format of the plugin that contains this text."""
-    (template,) = {template for template in TEMPLATES if fragment in template}
-    return f"jsonpath={template}"
+@pytest.fixture(scope="module")
+def stub_and_namespace(api, tmp_path_factory):
+    """The stub has copies of the objects in this namespace of the real API server. No controller changes them."""
+    with namespace_in(api) as namespace, contextlib.closing(kubectl_stub.Stub(tmp_path_factory.mktemp("stub"))) as stub:
+        api.kubectl("create", "secret", "generic", "credentials", "-n", namespace, "--from-literal=KEY=a secret")
+        for name in ("b", "a"):
+            api.kubectl("create", "service", "clusterip", name, "-n", namespace, "--clusterip=None")
+        stub.set_all("pods")
+        stub.add(*api.get("secrets,services", "-n", namespace)["items"])
+        yield stub, namespace
+        assert not stub.errors
 
 
-def forms(output):
-    """The lines, with each run of names and numbers replaced by `x`."""
-    return {re.sub(r"[\w.-]+[\w. -]*", "x", line) for line in output.splitlines()}
+@pytest.mark.parametrize("line", [
+    "secret credentials -o json", "secret credentials --ignore-not-found -o json", "secret other -o json", "secret other --ignore-not-found -o json",
+    "pods -o json", "services,secrets -o json", "service b a -o json", "service a other --ignore-not-found -o json", "services -o name",
+    "services -l app -o json", "services -l app=b -o json", "services -l other -o json", "services --field-selector metadata.name=a -o json"])
+def test_the_reads_that_the_fake_and_the_stub_share(api, stub_and_namespace, line):
+    def result_of(program):
+        done = charts.run(program, "--namespace", namespace, "get", *line.split(), env=api.env())
+        return done.returncode, done.stdout and (json.loads(done.stdout) if line.endswith("json") else done.stdout), re.findall(CAUSES, done.stderr)
+    stub, namespace = stub_and_namespace
+    assert result_of(stub.folder / "kubectl") == result_of("kubectl")
 
 
-@pytest.mark.parametrize("script, words, output", [
-    (KUBECTL, "namespaces", "name"), (KUBECTL, "pods", "name"), (KUBECTL, "pods,services", query("{.kind}|{.metadata.name}|{.spec.subdomain}")),
-    (KUBECTL, "statefulset missing --ignore-not-found", "jsonpath={.spec.replicas}"),
-    (KUBECTL, "statefulset etcd", query("{.spec.replicas} {.metadata.annotations")),
-    (KUBECTL, "statefulset etcd", query("{.metadata.namespace}/{.spec.serviceName}")),
-    *((KUBECTL, "statefulset etcd", f"jsonpath={{.{field}}}") for field in ("spec.replicas", "metadata.namespace", "spec.serviceName")),
-    *((script, "pods", query(fragment)) for script in (KUBECTL, with_three_pods())
-      for fragment in ('!="Succeeded")]}{.metadata.ownerReferences', "{.metadata.name}/{.metadata.deletionTimestamp}/{.status.conditions")),
-    (with_three_pods(), "pods", query("{.metadata.name}/{.status.phase}/{.status.conditions")),
-    (with_three_pods(), "statefulset etcd", query("{.spec.replicas} {.spec.template.spec.initContainers")),
-], ids=itertools.count())
-def test_the_fixed_answers_of_the_stub(pair, tmp_path, script, words, output):
-    arguments = "get", *words.split(), "-o", output
-    real = pair.real(*arguments)
-    real.check_returncode()
-    fixed = charts.output_of("sh", "-c", script, "kubectl", *arguments, env={"PATH": os.environ["PATH"], "HOME": str(tmp_path)})
-    assert bool(fixed) == bool(real.stdout)
-    assert forms(fixed) <= forms(real.stdout)
+def test_the_simulated_objects_decode_into_the_types_of_kubernetes(api, fake_bed):
+    """The API server decodes an object before it validates it. The simulated objects lack required fields, so they may be invalid."""
+    def decodes(item):
+        item = {"apiVersion": "v1", **item, "metadata": item["metadata"] | {"namespace": "default", "resourceVersion": ""}}
+        done = charts.run("kubectl", "create", "--dry-run=server", "--validate=strict", "-f", "-", input=json.dumps(item), env=api.env())
+        return done.returncode == 0 or " is invalid: " in done.stderr
+    with simulated_set(fake_bed, 1) as stateful_set:
+        stateful_set.unschedulable, stateful_set.replicas, stateful_set.secret = set(stateful_set.pods), 1, {"KEY": "a secret"}
+        listed = charts.output_of("kubectl", "get", "statefulsets,pods,pvc,configmaps,secrets", "-o", "json", env=stateful_set.kubectl.env)
+    items = [*json.loads(listed)["items"], kubectl_stub.stateful_set("etcd"), kubectl_stub.pod("etcd-0", is_terminating=True)]
+    assert len(items) == 7 and not [item for item in items if not decodes(item)]
+    assert not decodes(kubectl_stub.pod("etcd-0") | {"status": {"phase": 1}}) and not decodes(kubectl_stub.pod("etcd-0") | {"status": {"typo": ""}})
 
 
 def test_get_without_permission(pair, monkeypatch):

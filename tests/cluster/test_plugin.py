@@ -8,7 +8,8 @@ import time
 
 import pytest
 from bed.bed import unless_refused
-from bed.kubectl import TEMPORARY_POD, streamed
+from bed.kubectl import TEMPORARY_POD
+from bed.kubectl_server import streamed
 from bed.network import is_possible
 from bed.process import wait_until
 from bed.releases import programs_of

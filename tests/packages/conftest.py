@@ -1,15 +1,16 @@
+import contextlib
 import shutil
 import sys
 from pathlib import Path
 
 import pytest
 
-pytest.register_assert_rewrite("child_processes", "plugin_user")
+pytest.register_assert_rewrite("child_processes", "plugin_user", "script_functions")
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 from bed import Bed  # noqa: E402
 from bed.plugin import PLUGIN  # noqa: E402
 from bed.selection import pytest_configure, pytest_generate_tests  # noqa: E402, F401
-from kubectl_stub import with_three_pods  # noqa: E402
+from kubectl_stub import pod  # noqa: E402
 from plugin_user import User  # noqa: E402
 
 
@@ -26,19 +27,26 @@ def shipped(tmp_path_factory):
     return Path(shutil.copy(PLUGIN, tmp_path_factory.mktemp("shipped") / "kubectl-usher"))
 
 
+@pytest.fixture
+def plain_user(tmp_path, shipped):
+    with contextlib.closing(User(tmp_path, shipped)) as user:
+        yield user
+
+
 @pytest.fixture(params=["awk", pytest.param("original-awk", marks=pytest.mark.slow)])
-def user(request, tmp_path, shipped):
+def user(request, plain_user):
     """The awk of macOS is derived from original-awk."""
-    (tmp_path / "awk").symlink_to(shutil.which(request.param) or pytest.skip(f"{request.param} is not installed"))
-    return User(tmp_path, shipped)
+    (plain_user.home / "awk").symlink_to(shutil.which(request.param) or pytest.skip(f"{request.param} is not installed"))
+    return plain_user
 
 
 @pytest.fixture
-def user_with(tmp_path, shipped):
-    """user_with(*cases) returns a user whose kubectl has three pods, and these further cases."""
-    def make(*cases):
-        user = User(tmp_path, shipped)
-        (tmp_path / "kubectl").write_text(with_three_pods(*cases))
-        (tmp_path / "etcd.db").write_text("snapshot")
-        return user
+def user_with(plain_user):
+    """user_with(*rules) returns a user whose StatefulSet has three pods. Of the stub's rules, the first that matches applies."""
+    def make(*rules):
+        plain_user.kubectl.add(pod("etcd-1"), pod("etcd-2"))
+        for rule in reversed(rules):
+            plain_user.kubectl.on(*rule)
+        (plain_user.home / "etcd.db").write_text("snapshot")
+        return plain_user
     return make

@@ -1,41 +1,140 @@
-"""A kubectl that records its arguments and gives fixed answers, for tests that need no cluster.
+"""A kubectl for tests that need no cluster. It reads from objects, gives fixed answers for the agent, and records all calls.
 
-tests/charts/test_fake_kubectl.py compares the form of these answers with those of the real kubectl.
+A change succeeds without an effect, unless the test adds a rule for it. tests/charts/test_fake_kubectl.py checks the objects on a real API server.
 """
-KUBECTL = r"""#!/bin/sh
-printf '%s\n' "kuberc=$KUBERC $*" >>"$HOME/calls"
-case " $* " in
-    *" ${HANG:-nothing} "*) touch "$HOME/hangs"; sleep 100 ;;
-    *' current-context '*) echo here ;;
-    *' get-contexts '*) printf 'east\nwest\n' ;;
-    *' get namespaces '*) printf 'namespace/prod\nnamespace/test\n' ;;
-    *' get statefulset missing '*) ;;
-    *' get statefulset '*'{.spec.replicas} {'*) echo '3 3 / usher' ;;
-    *' get statefulset '*'={.spec.replicas} '*) echo 3 ;;
-    *' get statefulset '*'={.metadata.namespace}/{.spec.serviceName} '*) echo prod/etcd ;;
-    *' get statefulset '*'={.metadata.namespace} '*) echo prod ;;
-    *' get statefulset '*'={.spec.serviceName} '*) echo etcd ;;
-    *' get pods,services '*) [ ! -e "$HOME/offline" ] && echo 'Pod|etcd-0|etcd|etcd-0|Running|127.0.0.7|||' ;;
-    *' get pods '*'Succeeded'*) echo etcd/etcd-0/ ;;
-    *' apply '*) cat >/dev/null ;;
-    *' get pods '*' name '*) printf 'pod/etcd-0\npod/etcd-1\npod/web-abc\n' ;;
-    *' get pods '*) printf '%s\n' "${PODS-etcd/etcd-0//True/ usher etcd }" ;;
-    *' etcd-usher version --output=json '*) echo '{"capabilities":["archives","changes","question","replace","restore","undelete",
-        "--decryption-key","--for-plugin","--from-cluster","--list","--new-volume","--to-revision"]}' ;;
-    *' etcd-usher version '*) echo 'etcd-usher 9.9.9' ;;
-    *' --output=json '* | *' --for-plugin '*) echo "working$TEXT" >&2; sleep "${SLEEP:-0}"; printf '%s\n' "$ANSWER" ;;
-esac
-"""
-THREE_PODS = """
-*' get pods '*Succeeded*) printf 'etcd/etcd-%s/\\n' 0 1 2 ;;
-*' get pods '*status.phase*) printf 'etcd/etcd-%s/Running/True/ usher etcd \\n' 0 1 2 ;;
-*' get pods '*) printf 'etcd/etcd-%s//True/ usher etcd \\n' 0 1 2 ;;
-*' get statefulset etcd '*'{.spec.replicas} {'*) echo '3 usher etcd' ;;
-"""
-OLD_AGENT = "*' etcd-usher version --output=json '*) exit 2 ;;"  # it lists no capabilities
+import fnmatch
+import json
+import os
+
+from bed import kubectl_reads
+from bed.kube_api import GRACE_S, deletion, pod_object, stateful_set_object
+from bed.kubectl_server import SUCCESS, KubectlServer, streamed
+from bed.stateful_set import pod_template, stateful_set_spec
+
+NAMESPACE = "prod"
+CONTEXTS = {"here": None, "east": None, "west": None}  # with their namespaces
+OK = '{"ok":true}'
+CAPABILITIES = ["archives", "changes", "question", "replace", "restore", "undelete",
+                "--decryption-key", "--for-plugin", "--from-cluster", "--list", "--new-volume", "--to-revision"]
 
 
-def with_three_pods(*cases):
-    """The script, with further cases of its `case` statement. They take precedence."""
-    start = 'case " $* " in\n'
-    return KUBECTL.replace(start, start + "\n".join(cases) + THREE_PODS)
+def prints(out="", err="", code=0):
+    """A reply. Each stream that is not empty ends with a newline. `out` is text, or a value to encode as JSON."""
+    out = out if isinstance(out, str) else json.dumps(out, separators=(",", ":"))
+    return code, *(f"{text}\n".encode() if text else b"" for text in (out, err))
+
+
+def fails(err="", code=1):
+    return prints(err=err, code=code)
+
+
+def runs(script):
+    """A reply for which kubectl becomes this shell script."""
+    return streamed(["sh", "-c", script], {"PATH": os.environ["PATH"]})
+
+
+def works_for(seconds):
+    """A reply of an agent that reports its progress, and then ends without a result."""
+    return runs(f"echo working >&2; exec sleep {seconds}")
+
+
+BLOCKS = runs("exec sleep 100")
+FORBIDDEN = fails("Error from server (Forbidden): the user lacks this permission")
+UNREACHABLE = fails("Unable to connect to the server: connection refused")
+
+
+def api_object(kind, name, **fields):
+    return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "uid": f"uid-of-{name}"}, **fields}
+
+
+def template_of(has_agent, env):
+    return pod_template(env) if has_agent else {"metadata": {"labels": {"app": "etcd"}}, "spec": {"containers": [{"name": "etcd"}]}}
+
+
+def stateful_set(name, replicas=3, has_agent=True):
+    spec = stateful_set_spec(replicas, template_of(has_agent, {"USHER_SET_RECORD": f"configmap:{name}-usher"})) | {"serviceName": name}
+    return stateful_set_object({"name": name, "namespace": NAMESPACE, "uid": f"uid-of-{name}", "annotations": {}}, spec, created=replicas)
+
+
+def pod(name, is_ready=True, has_agent=True, is_terminating=False, is_pending=False):
+    """Its owner is the StatefulSet whose name precedes the last dash."""
+    owner = name.rpartition("-")[0]
+    metadata = {"name": name, "namespace": NAMESPACE, "uid": f"uid-of-{name}", **(deletion(GRACE_S) if is_terminating else {})}
+    spec = template_of(has_agent, {})["spec"] | {"hostname": name, "subdomain": owner, **({} if is_pending else {"nodeName": f"node-of-{name}"})}
+    found = pod_object({"name": owner, "uid": f"uid-of-{owner}"}, metadata, spec, is_ready)
+    if not is_pending:
+        found["status"]["podIP"] = "127.0.0.7"
+    return found
+
+
+def agent_of(workload):
+    """The agent's container in a StatefulSet."""
+    return next(container for container in workload["spec"]["template"]["spec"]["initContainers"] if container["name"] == "usher")
+
+
+def command_of(call):
+    """The pod and the command of an `exec`."""
+    end = call.arguments.index("--")
+    return next(word for word in call.arguments[:end] if not word.startswith("-")), call.arguments[end + 1:]
+
+
+def summary(call):
+    """The call without what depends on the plugin's way to read: `list pods services`, `get pods/etcd-0`, or `exec etcd-0 etcd-usher verify`."""
+    if call.verb == "exec":
+        name, command = command_of(call)
+        return " ".join(["exec", name, *command])
+    if call.verb == "get" and not kubectl_reads.value_of("--raw", call.arguments):
+        resources, names = kubectl_reads.requested(call.arguments)
+        return " ".join(["get", *(f"{resources[0]}/{name}" for name in names)] if names else ["list", *resources])
+    return " ".join([call.verb, *call.arguments])
+
+
+def matches(pattern, call):
+    """The pattern is a glob for whole words anywhere in the call's summary."""
+    return fnmatch.fnmatchcase(f" {summary(call)} ", f"* {pattern} *")
+
+
+class Stub(KubectlServer):
+    """All contexts and namespaces have the same objects. At first these are the StatefulSet etcd with three replicas, and its first pod.
+
+    answer   what the agent prints for a command with a JSON result, unless a rule applies
+    calls    all calls so far
+    """
+
+    def __init__(self, folder):
+        self.objects, self.rules, self.calls, self.answer = {}, [], [], OK
+        self.add(stateful_set("etcd"), pod("etcd-0"))
+        for pattern in ("--output=json", "--for-plugin"):
+            self.on(pattern, lambda _: prints(self.answer, "working"))
+        self.on("etcd-usher version", prints("etcd-usher 9.9.9"))
+        self.on("etcd-usher version --output=json", prints({"capabilities": CAPABILITIES}))
+        super().__init__(folder)
+
+    def add(self, *items):
+        """Replaces an object of the same kind and name."""
+        self.objects = self.objects | {(kubectl_reads.resource_of(item["kind"]), item["metadata"]["name"]): item for item in items}
+
+    def set_all(self, resource, *items):
+        self.objects = {key: item for key, item in self.objects.items() if key[0] != resource}
+        self.add(*items)
+
+    def on(self, pattern, reply):
+        """Adds a rule, which takes precedence over the earlier ones. `reply` may be a function of the call, which returns None to pass it on."""
+        self.rules.append((pattern, reply))
+
+    def called(self, pattern):
+        return [call for call in list(self.calls) if matches(pattern, call)]
+
+    def reply_to(self, call):
+        self.calls.append(call)
+        for pattern, rule in reversed(self.rules):
+            if matches(pattern, call) and (reply := rule(call) if callable(rule) else rule):
+                return reply
+        if call.verb == "get":
+            return 0, kubectl_reads.get(call.arguments, lambda *key: self.objects.get(key), self._names), b""
+        if call.verb == "config":
+            return 0, kubectl_reads.config(call.arguments, call.flags.get("--context", "here"), CONTEXTS), b""
+        return SUCCESS
+
+    def _names(self, resource):
+        return [name for kind, name in self.objects if kind == resource]

@@ -1,6 +1,5 @@
-"""The scripts that run on a laptop, without the tools that macOS lacks. kubectl and the container engine are scripts."""
+"""The scripts that run on a laptop, without the tools that macOS lacks. kubectl is the stub, and the container engine is a script."""
 import contextlib
-import json
 import os
 import shutil
 import signal
@@ -11,6 +10,7 @@ from agent_answers import step
 from bed.bed import ROOT
 from bed.process import wait_until
 from child_processes import is_running
+from kubectl_stub import runs, stateful_set
 
 COMMON_TOOLS = "bash sh env cat cp mv rm mkdir mktemp dirname basename grep gzip wc sleep date".split()
 # BSD sed takes the word after -i for a suffix.
@@ -61,12 +61,13 @@ def test_post_render_removes_the_user_for_openshift(laptop, tmp_path, platform):
     assert done.returncode == 0 and ("runAsUser:" in (tmp_path / "component/usher.yaml").read_text()) == (platform == "kubernetes")
 
 
-@pytest.mark.parametrize("line, blocked_call", [("status", "get pods"), ("status", "get services"), ("verify", "etcd-usher version"),
+@pytest.mark.parametrize("line, blocked_call", [("status", "list pods"), ("status", "list services"), ("verify", "etcd-usher version"),
                                                 ("migrate --from-set db --to-set etcd", "handover")])
 def test_ctrl_c_ends_a_kubectl_in_the_background(user_with, line, blocked_call):
     """Under bash 3.2, a background job passes on that it ignores SIGINT."""
-    user = user_with(f"""*' {blocked_call} '*) trap '' INT; echo $$ >>"$HOME/blocked"; exec sleep 100 ;;""")
-    process = user.start(line, ANSWER=json.dumps(step("handover")))
+    user = user_with((blocked_call, runs("trap '' INT; echo $$ >>blocked; exec sleep 100")))
+    user.kubectl.add(stateful_set("db"))
+    process = user.start(line, answer=step("handover"))
     try:
         wait_until(lambda: (user.home / "blocked").exists() and (user.home / "blocked").read_text(), "kubectl blocks")
         os.killpg(process.pid, signal.SIGINT)

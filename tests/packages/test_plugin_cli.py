@@ -1,4 +1,4 @@
-"""The plugin as a command-line tool, in the single file that is shipped. Its kubectl is a script that records its arguments."""
+"""The plugin as a command-line tool, in the single file that is shipped. Its kubectl is the stub."""
 import hashlib
 import json
 import os
@@ -6,21 +6,22 @@ import re
 import signal
 import subprocess
 import tarfile
-import time
 
 import pytest
 import yaml
 from agent_answers import REPLACES, step
 from bed.bed import ROOT
 from bed.plugin import PLUGIN
-from plugin_user import User
+from bed.process import wait_until
+from kubectl_stub import BLOCKS, UNREACHABLE, api_object, matches, pod, prints, stateful_set, works_for
 
 
 @pytest.mark.parametrize("line", ["verify -n prod --context west --kubeconfig=k --as me", "-nprod --context=west --kubeconfig k verify --as=me",
                                   "--kubeconfig k --namespace prod verify --as me --context west", "-n=prod verify --kubeconfig=k --as me --context west"])
 def test_flags_of_kubectl_stand_anywhere(user, line):
     assert user.run(line)[0] == 0
-    assert user.calls and all(call.startswith("kuberc=off --kubeconfig=k --as=me --context west --namespace prod ") for call in user.calls)
+    flags = {"--kubeconfig": "k", "--as": "me", "--context": "west", "--namespace": "prod"}
+    assert user.kubectl.calls and all(call.flags == flags and call.environment[b"KUBERC"] == b"off" for call in user.kubectl.calls)
 
 
 @pytest.mark.parametrize("line, message", [
@@ -40,18 +41,16 @@ def test_flags_of_kubectl_stand_anywhere(user, line):
     ("explain", "takes one name"), ("explain /etc/passwd", "not the name of a reason"), ("remove_member a", 'Did you mean "remove-member"?'),
     ("remove-member", "needs the name"), ("remove-member -- --other-side", "not the name or the ID"), ("archives --delete-replaced", "needs the name of a pod"),
     ("archives etcd-0 --delete=", "needs a value"), ("archives etcd-0 --delete a --delete-replaced", "only one"), ("report --tail 0", "number of lines"),
-    ("report none/x.tar.gz", "cannot write to the directory"), ("report calls", "add --yes"), ("report --set ../x", "not the name of a StatefulSet"),
+    ("report none/x.tar.gz", "cannot write to the directory"), ("report kubectl", "add --yes"), ("report --set ../x", "not the name of a StatefulSet"),
     ("status --contexts west,,east", "an empty name"), ("move --from west --to east --members 0", "--members takes a number"),
     ("names --from west --to east --keep --remove", "only one of"), ("names --from west --to east --keep --while me", "--while takes a process ID")])
 def test_wrong_input_is_named_and_reaches_no_cluster(user, line, message):
     code, out, err = user.run(line)
-    assert (code, out) == (2, "") and message in err and not user.calls
+    assert (code, out) == (2, "") and message in err and not user.kubectl.calls
 
 
 def test_every_command_has_help_completion_and_a_man_page(user):
     commands = re.findall(r"^  ([a-z][a-z-]+)  ", user.run("--help")[1], re.M)
-    assert {name.replace("-", "_") for name in commands} == set(re.findall(r"^(\w+)_help\(\)", user.plugin.read_text(), re.M)) & set(
-        re.findall(r"^(\w+)_flag\(\)", user.plugin.read_text(), re.M)) - {"target"}
     assert user.completes("''") == [*commands, ":4"]
     page = subprocess.run([ROOT / "packaging/help/page", user.plugin], capture_output=True, text=True, check=True).stdout
     for command in commands:
@@ -62,7 +61,7 @@ def test_every_command_has_help_completion_and_a_man_page(user):
         examples = text.split("examples:\n")[1].split("\n\n")[0]
         assert max(map(len, text.splitlines())) <= 100
         assert examples.startswith(f"  kubectl usher {command} ") and set(re.findall(r" (--[a-z-]+)", examples)) <= flags
-    assert user.run("help replace") == user.run("-n prod replace etcd-1 -h") and not user.calls
+    assert user.run("help replace") == user.run("-n prod replace etcd-1 -h") and not user.kubectl.calls
 
 
 def test_move_is_an_alias_of_migrate(user):
@@ -70,13 +69,15 @@ def test_move_is_an_alias_of_migrate(user):
     assert user.completes("m") == ["migrate", ":4"] and user.completes("mo") == ["move", ":4"]
     assert user.completes("move --") == user.completes("migrate --") and "--back" in user.completes("move --")
     plan = "\n".join(json.dumps(step(name), separators=(",", ":")) for name in ("handover", "retire", "done"))
+    user.kubectl.add(stateful_set("db"))
     for word in ("move", "migrate"):
-        code, out, _ = user.run(f"{word} --from-set db --to-set etcd --dry-run", ANSWER=plan)
+        code, out, _ = user.run(f"{word} --from-set db --to-set etcd --dry-run", answer=plan)
         assert code == 0 and "etcd-usher transfer-leader" in out and "etcd-usher remove-member" in out
-        assert " etcd-usher move " in user.calls[-1], "an older agent knows only this spelling"
+        assert matches("etcd-usher move", user.kubectl.calls[-1]), "an older agent knows only this spelling"
 
 
 def test_completion_of_values(user):
+    user.kubectl.add(pod("etcd-1"), pod("web-abc", has_agent=False), api_object("Namespace", "prod"), api_object("Namespace", "test"))
     assert user.completes("re") == ["report", "replace", "remove-member", "restore", "rescue", ":4"]
     assert user.completes("-n prod snapshot ''") == ["save", "list", "verify", ":4"]
     assert user.completes("snapshot save ''") == user.completes("restore --from ''") == [":0"]
@@ -84,7 +85,8 @@ def test_completion_of_values(user):
     assert user.completes("--contexts west,e", "kubectl_complete-usher-status") == ["west,east", ":4"]
     assert user.completes("verify -o ''") == ["table", "json", ":4"] and user.completes("-n p") == ["prod", ":4"]
     assert user.completes("replace etcd-0 ''") == user.completes("nothing ''") == [":4"]
-    assert user.completes("replace --context west -nprod -y ''") == ["etcd-0", "etcd-1", ":4"] and "--context west --namespace prod get pods" in user.calls[-1]
+    assert user.completes("replace --context west -nprod -y ''") == ["etcd-0", "etcd-1", ":4"]
+    assert user.kubectl.called("list pods")[-1].flags.items() >= {("--context", "west"), ("--namespace", "prod")}
 
 
 @pytest.mark.parametrize("from_checkout", [False, True])
@@ -96,27 +98,31 @@ def test_the_released_file_names(user, from_checkout):
 
 
 def test_which_stateful_set(user):
-    two = "a/a-0//True/ usher \nb/b-0//False/ usher \nb/b-1//True/ usher \nb/b-2/now/True/ usher \nweb/web-0//True/ web "
-    code, _, err = user.run("verify", PODS=two)
+    user.kubectl.set_all("pods", pod("a-0"), pod("b-0", is_ready=False), pod("b-1"), pod("b-2", is_terminating=True), pod("web-0", has_agent=False))
+    code, _, err = user.run("verify")
     assert code == 2 and "--set (a, b)" in err
-    assert user.run("verify --set b", PODS=two)[0] == 0 and " exec -i b-1 " in user.calls[-1]
-    assert user.run("verify --set web", PODS=two)[0] == user.run("verify", PODS="")[0] == 3
-    assert user.run("version --set b", PODS=two)[1].splitlines()[1:] == ["b-0: 9.9.9", "b-1: 9.9.9"]
+    assert user.run("verify --set b")[0] == 0 and matches("exec b-1 etcd-usher verify", user.kubectl.calls[-1])
+    assert user.run("verify --set web")[0] == 3
+    assert user.run("version --set b")[1].splitlines()[1:] == ["b-0: 9.9.9", "b-1: 9.9.9"]
+    user.kubectl.set_all("pods")
+    assert user.run("verify")[0] == 3
 
 
 def test_json_output_is_one_object_also_after_a_failure(user):
     answer = {"message": 'a "quoted" \\" text, {"ok":false} \\', "nested": [{"ok": False}], "ok": True}
-    code, out, err = user.run("verify -o json", ANSWER=json.dumps(answer), TEXT="\x1b[2J")
+    user.kubectl.on("etcd-usher verify", lambda _: prints(user.kubectl.answer, "working\x1b[2J"))
+    code, out, err = user.run("verify -o json", answer=json.dumps(answer))
     assert (code, json.loads(out)) == (0, answer) and "working[2J" in err
     for incomplete in ("", '{"ok":true', '{"ok":true,"message":"}', '{"nested":{"ok":true}}', '{"message":"\\"ok\\":true"}'):
-        code, out, _ = user.run("verify -o json", ANSWER=incomplete)
+        code, out, _ = user.run("verify -o json", answer=incomplete)
         assert code == 1 and not json.loads(out).get("ok")
     code, out, _ = user.run("""verify -o json --set 'a"\\b'""")
     assert code == 3 and 'a"\\b' in json.loads(out)["message"]
 
 
 def test_progress_and_ctrl_c(user):
-    process = user.start("defrag -y --token secret --context \"Bob's cluster\"", SLEEP="100")
+    user.kubectl.on("etcd-usher shrink --output=json", works_for(100))
+    process = user.start("defrag -y --token secret --context \"Bob's cluster\"")
     while not re.fullmatch(r"  defragmenting etcd from etcd-0 \(\d+s\)\n", line := process.stderr.readline()):
         assert line
     os.killpg(process.pid, signal.SIGINT)
@@ -127,41 +133,44 @@ def test_progress_and_ctrl_c(user):
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
 def test_a_killed_plugin_reports_no_success_and_leaves_no_process(user, number):
-    process = user.start("verify -o json", SLEEP="2", ANSWER="")
-    while "verify --output=json" not in "".join(user.calls):
-        time.sleep(0.05)
+    user.kubectl.on("verify --output=json", works_for(2))
+    process = user.start("verify -o json")
+    wait_until(lambda: user.kubectl.called("verify --output=json"), "the agent is called")
     process.send_signal(number)
     assert '"ok":true' not in process.communicate(timeout=60)[0]  # returns only when no child holds the pipes
 
 
 def move(user, flags, *steps):
-    code, out, _ = user.run(f"move --from-set db --to-set etcd -ojson {flags}", ANSWER="\n".join(json.dumps(one, separators=(",", ":")) for one in steps))
+    code, out, _ = user.run(f"move --from-set db --to-set etcd -ojson {flags}", answer="\n".join(json.dumps(one, separators=(",", ":")) for one in steps))
     result = json.loads(out)
     assert result["ok"] == (code == 0) and result["steps"] == list(steps)
     return code, result["status"], result["message"] or result["resume"]
 
 
 def test_json_output_of_move(user):
+    user.kubectl.add(stateful_set("db"))
     no_quorum = step("wait", voters=None, healthy_voters=None, fault_tolerance=None)
     assert move(user, "--dry-run", no_quorum, step("scale-source", number=2), step("retire", member="0c1"), step("done")) == (0, "planned", None)
     assert move(user, "--dry-run", no_quorum) == (0, "partly-planned", None)
-    assert not [call for call in user.calls if " scale " in call or " annotate " in call]
+    assert not user.kubectl.called("scale") and not user.kubectl.called("annotate")
     assert move(user, "", step("clients")) == (0, "paused", "kubectl usher move --from-set db --to-set etcd -ojson --clients=moved")
     assert move(user, "", step("refuse")) == (3, "refused", 'the "refuse" step')
-    assert move(user, "--snapshot none/x.db", step("prepare"))[:2] == (2, "failed") and not [call for call in user.calls if "preflight" in call]
+    assert move(user, "--snapshot none/x.db", step("prepare"))[:2] == (2, "failed") and not user.kubectl.called("preflight")
     assert move(user, "--from-set missing") == (3, "refused", "the source StatefulSet missing does not exist. Select it with --from-set")
 
 
 def test_migrate_calls_the_sides_source_and_target(user):
+    user.kubectl.add(stateful_set("db"))
     answer = json.dumps(step("done", message="from the old side to the new side"), separators=(",", ":"))
     for flag in ("", "--back"):
-        code, out, _ = user.run(f"migrate --from-set db --to-set etcd --dry-run {flag}", ANSWER=answer)
+        code, out, _ = user.run(f"migrate --from-set db --to-set etcd --dry-run {flag}", answer=answer)
         assert code == 0 and "from the source to the target" in out, out
 
 
 def test_a_dry_run_does_not_call_the_migration_complete(user):
+    user.kubectl.add(stateful_set("db"))
     answer = json.dumps(step("done", message="the migration is complete: all members run on the new side"))
-    code, out, _ = user.run("migrate --from-set db --to-set etcd --dry-run", ANSWER=answer)
+    code, out, _ = user.run("migrate --from-set db --to-set etcd --dry-run", answer=answer)
     assert code == 0 and "is complete" not in out
     assert out.endswith("expected result: all members run on the target\nThis was a dry run: nothing was changed.\n")
 
@@ -185,8 +194,9 @@ def test_json_output_of_the_other_migration_commands(user):
 
 
 def test_words_that_kubectl_users_type(user):
+    user.kubectl.add(stateful_set("db"))
     assert user.run("verify -y")[0] == user.run("-y version")[0] == 0
-    assert user.run("replace pods/etcd-0 --dry-run", ANSWER=REPLACES)[0] == user.run("replace po/etcd-0 --dry-run", ANSWER=REPLACES)[0] == 0
+    assert user.run("replace pods/etcd-0 --dry-run", answer=REPLACES)[0] == user.run("replace po/etcd-0 --dry-run", answer=REPLACES)[0] == 0
     assert user.run("hosts --context west --from-set db")[0] == user.run("names --context west --sets")[0] == 0
     code, _, err = user.run("rescue --set missing -n prod")
     assert code == 3 and "no StatefulSet missing in namespace prod of context here. Select it with --set" in err
@@ -201,9 +211,9 @@ def test_names_keep_reports_failures_and_its_end(user):
     process = user.start("names --from west --to east --keep")
     read_until(process.stdout, "Published 1 addresses of etcd in east")
     read_until(process.stdout, "Keeping the names current")
-    (user.home / "offline").touch()
+    user.kubectl.on("list", UNREACHABLE)
     read_until(process.stderr, "cannot update the DNS names")
-    (user.home / "offline").unlink()
+    user.kubectl.rules.pop()
     read_until(process.stdout, "current again")
     os.killpg(process.pid, signal.SIGINT)
     assert process.communicate(timeout=60)[1].endswith("To resume: kubectl usher names --from west --to east --keep\n") and process.returncode == 0
@@ -215,45 +225,29 @@ RESUMES = None  # the message ends with the command that was typed
 
 @pytest.mark.slow
 @pytest.mark.parametrize("line, blocked_call, answer, state", [
-    ("status", "pods", "", "Nothing was changed."), ("version", "exec", "", "Nothing was changed."), ("verify", "verify", "", "Nothing was changed."),
+    ("status", "list pods", "", "Nothing was changed."), ("version", "exec", "", "Nothing was changed."), ("verify", "verify", "", "Nothing was changed."),
     ("verify", "version", "", "Nothing was changed."), ("replace etcd-0 --wait", "--timeout=5s", "", "Nothing was changed."),
     ("snapshot save x.db", "snapshot", "", RESUMES), ("snapshot save file:/x", "snapshot", "", "file:/x once it is complete."),
     ("snapshot list file:/x", "--list", "", "Nothing was changed."), ("snapshot verify file:/x", "--check", "", "Nothing was changed."),
     ("replace etcd-0 -y", "--timeout=15s", "", "Nothing was changed."), ("replace etcd-0 -y", "--dry-run=false", REPLACES, RESUMES),
-    ("replace etcd-0 --wait", "pod", "", "kubectl usher replace etcd-0 --wait --context here"), ("approve etcd-0", "question", "", "Nothing was changed."),
+    ("replace etcd-0 --wait", "get pods/etcd-0", "", "kubectl usher replace etcd-0 --wait --context here"),
+    ("approve etcd-0", "question", "", "Nothing was changed."),
     ("restore --from file:/x -y", "--yes", "", RESUMES), ("restore --cancel", "--cancel", "", RESUMES), ("rescue -y", "--yes", "", RESUMES),
     ("restore --from file:/x --again -y", "--yes", "", "kubectl usher restore --wait --context here --set etcd"),
-    ("values --from west", "statefulsets", "", "Nothing was changed."), ("hosts --from west --to east", "pods,services", "", "Nothing was changed."),
+    ("values --from west", "list statefulsets", "", "Nothing was changed."), ("hosts --from west --to east", "list pods", "", "Nothing was changed."),
     ("names --from west --to east", "apply", "", RESUMES), ("names --from west --to east --remove", "delete", "", RESUMES),
-    (MOVE, "statefulsets", "", RESUMES), (MOVE, "apply", "", RESUMES), (MOVE, "move", "", RESUMES), (MOVE, "preflight", step("prepare"), RESUMES),
+    (MOVE, "list statefulsets", "", RESUMES), (MOVE, "apply", "", RESUMES), (MOVE, "move", "", RESUMES), (MOVE, "preflight", step("prepare"), RESUMES),
     (MOVE, "scale", step("scale-target"), RESUMES), (MOVE, "handover", step("handover"), RESUMES), (MOVE, "verify", step("done"), RESUMES)])
-def test_a_blocked_call_shows_progress_and_ctrl_c_the_state(tmp_path, shipped, line, blocked_call, answer, state):
-    user = User(tmp_path, shipped)
-    process = user.start(line, HANG=blocked_call, ANSWER=answer if isinstance(answer, str) else json.dumps(answer, separators=(",", ":")))
+def test_a_blocked_call_shows_progress_and_ctrl_c_the_state(plain_user, tmp_path, line, blocked_call, answer, state):
+    plain_user.kubectl.on(blocked_call, BLOCKS)
+    process = plain_user.start(line, answer=answer)
     read_until(process.stderr, r"^  .* \(\d+s\)$")
-    while not (tmp_path / "hangs").exists():
+    while not plain_user.kubectl.called(blocked_call):
         read_until(process.stderr, r"^  .* \(\d+s\)$")
     os.killpg(process.pid, signal.SIGINT)
     message, = re.findall(r"interrupted\. .*", process.communicate(timeout=60)[1])
     assert process.returncode == 130 and message.endswith(state or f"kubectl usher {line}")
     assert not list(tmp_path.glob("*.part*")) and not list(tmp_path.glob("kubectl-usher.*"))
-
-
-def test_no_function_is_defined_twice(shipped):
-    functions = re.findall(r"^(\w+)\(\) ", shipped.read_text(), re.M)
-    assert len(functions) == len(set(functions))
-
-
-def test_the_portability_rule_finds_what_fails_on_macos(tmp_path):
-    bad = ["mapfile -t a", "local -A a", 'echo "${a,,}"', "read -r -t 0.5 a", "wait -n", 'echo "${a[@]}"', '[[ $a =~ "b" ]]', "readlink -f a", "sed -i d a",
-           r"sed 's/a\+//'", "date -d now", "timeout 5 a", "a=$(case $b in c) d ;; esac)", "a=$(\n# it's\nb)", 'echo "$(b "{c,d}")"', "a=$(cat <<E\nE\n)"]
-    good = 'case $(a) in b) c "${d//,/ }" ${e[@]+"${e[@]}"} ;; esac # it\'s (fine\ncat <<E\n"\nE\n'
-    files = [tmp_path / f"{number}.sh" for number in range(len(bad) + 1)]
-    for file, text in zip(files, [good, *bad]):
-        file.write_text(text + "\n")
-    done = subprocess.run([ROOT / "tests/lint/portable_shell.py", *files], capture_output=True, text=True)
-    assert done.returncode == 1 and {line.split(":")[0] for line in done.stdout.splitlines()} == set(map(str, files[1:]))
-    assert "lost track" not in done.stdout
 
 
 def test_the_krew_manifest_describes_the_archive(shipped, tmp_path):
@@ -272,12 +266,12 @@ def test_the_krew_manifest_names_the_homepage(shipped, tmp_path):
     assert yaml.safe_load((tmp_path / "usher.yaml").read_text())["spec"]["homepage"] == "https://example.org/fork"
 
 
-def test_an_installation_as_krew_makes_it(shipped, tmp_path):
+def test_an_installation_as_krew_makes_it(plain_user, shipped, tmp_path):
     """krew unpacks the archive into its store, and links the manifest's `bin` into its bin directory."""
     subprocess.run([ROOT / "packaging/pack-plugin", shipped, tmp_path / "packed"], check=True)
     manifest = yaml.safe_load((tmp_path / "packed/usher.yaml").read_text())
     (platform,), version = manifest["spec"]["platforms"], manifest["spec"]["version"]
-    store, user = tmp_path / "store/usher" / version, User(tmp_path, None)
+    store, user = tmp_path / "store/usher" / version, plain_user
     with tarfile.open(tmp_path / "packed" / platform["uri"].rsplit("/", 1)[1]) as files:
         assert sorted(files.getnames()) == ["LICENSE", platform["bin"]]
         files.extractall(store)

@@ -1,10 +1,10 @@
-"""What `kubectl usher report` keeps and withholds. kubectl is a script, and every secret in its answers contains the word PLANTED."""
+"""What `kubectl usher report` keeps and withholds. kubectl is the stub, and every secret in its answers contains the word PLANTED."""
 import json
 import tarfile
+import zlib
 
 import pytest
-from kubectl_stub import with_three_pods
-from plugin_user import User
+from kubectl_stub import BLOCKS, api_object, fails, pod, prints, stateful_set
 
 ETCD = {
     "name": "etcd", "image": "etcd:v3.6.0@sha256:abc", "command": ["sh", "-c", "etcdctl --user root:PLANTED put PLANTED PLANTED"],
@@ -14,30 +14,36 @@ ETCD = {
             {"name": "USHER_ENDPOINTS", "value": "me:PLANTED@peer.example:2379"}],
     "livenessProbe": {"exec": {"command": ["PLANTED"]}, "httpGet": {"httpHeaders": [{"name": "Authorization", "value": "PLANTED"}]}},
     "lifecycle": {"preStop": {"exec": {"command": ["PLANTED"]}}}}
-METADATA = {"name": "etcd", "labels": {"token": "PLANTED"}, "annotations": {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(ETCD)}}
-SPEC = {"containers": [ETCD], "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data-etcd-0"}},
-                                          {"name": "share", "csi": {"volumeAttributes": {"password": "PLANTED"}}}]}
+METADATA = {"labels": {"token": "PLANTED"}, "annotations": {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(ETCD)}}
+SPEC = {"initContainers": [{"name": "usher"}], "containers": [ETCD],
+        "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data-etcd-0"}},
+                    {"name": "share", "csi": {"volumeAttributes": {"password": "PLANTED"}}}]}
 
 
-def event(reason, message, source="kubelet", name="etcd-0"):
-    return {"involvedObject": {"kind": "Pod", "name": name}, "reason": reason, "message": message, "type": "Warning", "source": {"component": source}}
+def event(reason, message, source="kubelet", kind="Pod", name="etcd-0"):
+    return api_object("Event", f"{name}.{zlib.crc32(message.encode()):x}", involvedObject={"kind": kind, "name": name}, reason=reason, message=message,
+                      type="Warning", source={"component": source})
 
 
 def zap(caller, msg, **fields):
     return json.dumps({"level": "warn", "ts": "2026-01-01T00:00:00Z", "caller": caller, "msg": msg, **fields}, separators=(",", ":"))
 
 
-OBJECTS = {
-    "statefulset": {"metadata": METADATA, "spec": {"replicas": 3, "template": {"metadata": METADATA, "spec": SPEC}}},
-    "pod": {"metadata": METADATA, "spec": SPEC,
-            "status": {"containerStatuses": [{"name": "etcd", "lastState": {"terminated": {"reason": "OOMKilled", "message": "PLANTED"}}}]}},
-    "pvc": {"metadata": METADATA, "status": {"phase": "Lost"}},
-    "configmap": {"metadata": METADATA, "data": {"cluster-id": "c1d", "endpoints": '["https://me:PLANTED@etcd-0:2379"]', "note": "PLANTED"}},
-    "events": {"items": [event("Unhealthy", "Liveness probe failed: PLANTED"), event("FailedPreStopHook", "Exec lifecycle hook ([PLANTED]) failed"),
-                         event("FailedMount", 'MountVolume.SetUp failed for volume "share" : mount -o password=PLANTED'),
-                         event("Failed", 'Error: secret "root" not found'), event("FailedScheduling", "0/3 nodes are available: 3 Insufficient cpu."),
-                         event("LeaveHeld", "no quorum: wait", "etcd-usher"), event("Started", "PLANTED", name="etcd-web-0")]},
-}
+def planted(item, **fields):
+    """The object with these fields, and with secrets in its labels and annotations."""
+    return item | {"metadata": item["metadata"] | METADATA} | fields
+
+
+OBJECTS = [
+    planted(stateful_set("etcd"), spec={"replicas": 3, "template": {"metadata": METADATA, "spec": SPEC}}),
+    planted(pod("etcd-0"), spec=SPEC, status={
+        "phase": "Running", "containerStatuses": [{"name": "etcd", "lastState": {"terminated": {"reason": "OOMKilled", "message": "PLANTED"}}}]}),
+    planted(api_object("PersistentVolumeClaim", "data-etcd-0"), status={"phase": "Lost"}),
+    planted(api_object("ConfigMap", "etcd-usher"), data={"cluster-id": "c1d", "endpoints": '["https://me:PLANTED@etcd-0:2379"]', "note": "PLANTED"}),
+    event("Unhealthy", "Liveness probe failed: PLANTED"), event("FailedPreStopHook", "Exec lifecycle hook ([PLANTED]) failed"),
+    event("FailedMount", 'MountVolume.SetUp failed for volume "share" : mount -o password=PLANTED'),
+    event("Failed", 'Error: secret "root" not found'), event("FailedScheduling", "0/3 nodes are available: 3 Insufficient cpu."),
+    event("LeaveHeld", "no quorum: wait", "etcd-usher"), event("Started", "PLANTED", name="etcd-web-0")]
 ETCD_LOG = [
     zap("etcdserver/util.go:170", "apply request took too long", took="1.5s", request='put:<key:"PLANTED" value_size:7>', response="PLANTED"),
     zap("traceutil/trace.go:171", "trace[7] range", detail="{range_begin:PLANTED; }", duration="2.5s", steps=["trace[7] PLANTED"]),
@@ -65,25 +71,24 @@ USEFUL = {
 }
 
 
-def report(user, *cases):
-    """The exit code, and the files of the archive. The StatefulSet has one pod."""
-    (user.home / "kubectl").write_text(with_three_pods(*cases, "*' get pods '*) echo 'etcd/etcd-0/Running/False/ usher etcd ' ;;"))
+def report(user, *rules):
+    """The exit code, and the files of the archive. Of the stub's rules, the first that matches applies."""
+    for rule in reversed(rules):
+        user.kubectl.on(*rule)
     code = user.run("report report.tar.gz --token PLANTED")[0]
     with tarfile.open(user.home / "report.tar.gz") as archive:
         return code, {entry.name.split("/", 1)[1]: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
 
 
 def test_secrets_keys_and_values_are_withheld_and_the_rest_is_kept(user):
-    for kind, content in OBJECTS.items():
-        (user.home / kind).write_text(json.dumps(content, indent=4))
-    (user.home / "log").write_text("\n".join(ETCD_LOG))
-    code, files = report(user, *(f"*' get {kind} '*'-o json '*) cat {kind} ;;" for kind in OBJECTS), "*' logs etcd-0 -c etcd '*) cat log ;;",
-                         "*' logs '*) echo 'cannot reach https://me:PLANTED@s3.example with AGE-SECRET-KEY-1PLANTED' ;;",
-                         """*' status --output=json '*) echo '{"cluster":{"members":[{"id":"8e9e05c52164694d","peer_url":"http://me:PLANTED@a"}]}}' ;;""",
-                         "*' status '*) echo 'cannot reach http://me:PLANTED@proxy' >&2; exit 1 ;;")
+    user.kubectl.add(*OBJECTS)
+    members = [{"id": "8e9e05c52164694d", "peer_url": "http://me:PLANTED@a"}]
+    code, files = report(user, ("logs etcd-0 -c etcd", prints("\n".join(ETCD_LOG))),
+                         ("logs", prints("cannot reach https://me:PLANTED@s3.example with AGE-SECRET-KEY-1PLANTED")),
+                         ("status --output=json", prints({"cluster": {"members": members}})), ("status", fails("cannot reach http://me:PLANTED@proxy")))
     assert code == 0 and not [(name, line) for name, text in files.items() for line in text.splitlines() if "PLANTED" in line]
     assert not [(name, part) for name, parts in USEFUL.items() for part in parts if part not in files[name]], files
-    assert not [call for call in user.calls if "secret" in call]
+    assert not user.kubectl.called("*secret*")
 
 
 def test_the_events_say_why_a_pod_cannot_be_created(user):
@@ -96,18 +101,18 @@ def test_the_events_say_why_a_pod_cannot_be_created(user):
         'admission webhook "policy.example" denied the request': ": PLANTED exceeded quota: PLANTED",
         'Internal error occurred: failed calling webhook "mesh.example"': ": PLANTED",
         'Pod "etcd-1" is invalid: spec.containers': '[0].env[0].name: Invalid value: "PLANTED"'}
-    events = [event("FailedCreate", f"create Pod etcd-1 in StatefulSet etcd failed error: {kept}{rest}") for kept, rest in causes.items()]
-    (user.home / "events").write_text(json.dumps({"items": [each | {"involvedObject": {"kind": "StatefulSet", "name": "etcd"}} for each in events]}))
-    text = report(user, "*' get events '*) cat events ;;")[1]["events.txt"]
+    for kept, rest in causes.items():
+        user.kubectl.add(event("FailedCreate", f"create Pod etcd-1 in StatefulSet etcd failed error: {kept}{rest}", kind="StatefulSet", name="etcd"))
+    text = report(user)[1]["events.txt"]
     assert "PLANTED" not in text and not [cause for cause in causes if cause not in text], text
 
 
 def test_without_an_api_server_the_archive_has_the_errors(user):
-    code, files = report(user, "*' get '*) echo 'connection refused' >&2; exit 1 ;;")
+    code, files = report(user, ("get", fails("connection refused")), ("list", fails("connection refused")))
     assert code == 1 and "statefulset.txt: connection refused" in files["problems.txt"] and "cannot list the pods" in files["problems.txt"]
 
 
 @pytest.mark.slow
-def test_a_call_that_blocks_does_not_stop_the_rest(tmp_path, shipped):
-    code, files = report(User(tmp_path, shipped), "*' logs '*) exec sleep 100 ;;", """*' status '*) echo '{"ready":false}' ;;""")
+def test_a_call_that_blocks_does_not_stop_the_rest(plain_user):
+    code, files = report(plain_user, ("logs", BLOCKS), ("status", prints({"ready": False})))
     assert code == 0 and files["problems.txt"].count("no response within 20 s") == 1 and "pods/etcd-0/status.json" in files

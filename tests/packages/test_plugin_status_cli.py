@@ -1,31 +1,24 @@
-"""`kubectl usher status` in a namespace with several StatefulSets, and `explain` without an agent. Its kubectl is a script."""
+"""`kubectl usher status` in a namespace with several StatefulSets, and `explain` without an agent. Its kubectl is the stub."""
 import json
 
 import pytest
-from bed.plugin import PLUGIN
-from plugin_user import User
-
-KUBECTL = r"""#!/bin/sh
-case " $* " in
-*' current-context '*) echo here ;;
-*migration-signal*) echo "$SIGNAL" ;;
-*containerID*) echo new/new-0/ ;;
-*' get pods '*) printf '%s/ usher etcd \n' cache/cache-0/Running/True etcd/etcd-0/Running/False etcd-b/etcd-b-0/Running/False new/new-0/Pending/False \
-    /etcd-errand/Running/True ;;
-*' get pod new-0 '*' wide '*) echo 'new-0 0/2 Init:ImagePullBackOff' ;;
-*' exec cache-0 '*json*) printf '{\n"cluster_id": "c1"\n}\n' ;;
-*' exec etcd-'*json*) echo '{"cluster_id": "e1"}' ;;
-*' exec cache-0 '*) echo 'quorum 1 may fail' ;;
-*' exec etcd-'*) echo 'quorum LOST' ;;
-esac
-"""
+from kubectl_stub import UNREACHABLE, pod, prints, stateful_set
 
 
 @pytest.fixture
-def user(tmp_path):
-    user = User(tmp_path, PLUGIN)
-    (tmp_path / "kubectl").write_text(KUBECTL)
-    return user
+def user(plain_user):
+    """The StatefulSets etcd and etcd-b have the same cluster, and no pod of `new` has started."""
+    waiting, temporary = pod("new-0", is_pending=True), pod("etcd-errand")
+    waiting["status"]["initContainerStatuses"] = [{"name": "usher-install", "state": {"waiting": {"reason": "ImagePullBackOff"}}}]
+    del temporary["metadata"]["ownerReferences"]
+    kubectl = plain_user.kubectl
+    kubectl.set_all("pods", pod("cache-0"), pod("etcd-0", is_ready=False), pod("etcd-b-0", is_ready=False), waiting, temporary)
+    kubectl.add(*map(stateful_set, ("cache", "etcd-b", "new")))
+    kubectl.on("exec cache-0", prints("quorum 1 may fail"))
+    kubectl.on("exec etcd-*", prints("quorum LOST"))
+    kubectl.on("exec cache-0 * --output=json", prints('{\n"cluster_id": "c1"\n}'))
+    kubectl.on("exec etcd-* --output=json", prints('{"cluster_id": "e1"}'))
+    return plain_user
 
 
 def test_each_cluster_is_shown_once(user):
@@ -37,7 +30,9 @@ def test_each_cluster_is_shown_once(user):
 
 
 def test_a_target_that_waits_for_its_migration_is_no_failure(user):
-    assert user.run("status", SIGNAL="new-may-start")[0] == 0
+    signal = {"name": "migration-signal", "configMap": {"name": "new-may-start"}}
+    user.kubectl.objects["statefulsets", "new"]["spec"]["template"]["spec"]["volumes"] = [signal]
+    assert user.run("status")[0] == 0
 
 
 def test_pods_without_a_running_agent_are_listed_with_the_cause(user):
@@ -45,9 +40,11 @@ def test_pods_without_a_running_agent_are_listed_with_the_cause(user):
     assert code == 1 and "ImagePullBackOff" in err and "describe pod new-0" in err
 
 
-@pytest.mark.parametrize("kubectl", ["exit 0", "exit 1"], ids=["no pods", "no API server"])
-def test_explain_works_without_an_agent(user, kubectl):
-    (user.home / "kubectl").write_text(f"#!/bin/sh\n{kubectl}\n")
+@pytest.mark.parametrize("has_api_server", [True, False], ids=["no pods", "no API server"])
+def test_explain_works_without_an_agent(user, has_api_server):
+    user.kubectl.set_all("pods")
+    if not has_api_server:
+        user.kubectl.on("*", UNREACHABLE)
     for name, text in (("data-torn", "check the disk"), ("135", "check the disk"), ("EtcdUnavailable", "monitoring.md#etcdunavailable")):
         code, out, err = user.run(f"explain {name} --context west")
         assert code == 0 and text in out and "no agent responded" in err

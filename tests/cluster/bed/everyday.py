@@ -7,7 +7,8 @@ import pty
 import pytest
 
 from .client import read_keys
-from .kubectl import SUCCESS, TEMPORARY_POD, Kubectl
+from .kubectl import TEMPORARY_POD, Kubectl
+from .kubectl_server import SUCCESS
 from .process import wait_until
 from .stateful_set import StatefulSet
 

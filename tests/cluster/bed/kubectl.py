@@ -1,19 +1,14 @@
 """The fake kubectl, for a simulated StatefulSet, and the real plugin on top of it.
 
 tests/charts/test_fake_kubectl.py compares it with the real kubectl."""
-import contextlib
 import copy
 import dataclasses
 import fnmatch
 import json
-import marshal
 import os
 import signal
-import socketserver
 import subprocess
-import sys
 import tempfile
-import threading
 from pathlib import Path
 
 import yaml
@@ -21,31 +16,11 @@ import yaml
 from . import kubectl_reads
 from .kube_api import failure, not_found
 from .kubectl_reads import KubectlError, resource_of, server_error, value_of
+from .kubectl_server import SUCCESS, KubectlServer, streamed
 from .plugin import PLUGIN
 from .process import DIE_WITH_PARENT, wait_until
 
-CLIENT = f"""#!{sys.executable} -IS
-import marshal, os, socket, sys
-arguments = sys.argv[1:]
-with socket.socket(socket.AF_UNIX) as server:
-    server.connect(%r)
-    server.sendall(marshal.dumps((arguments, sys.stdin.buffer.read() if "-i" in arguments or "-f" in arguments else b"")))
-    server.shutdown(socket.SHUT_WR)
-    reply = marshal.loads(server.makefile("rb").read())
-if isinstance(reply, dict):  # a command to run here, so that its output is not held back
-    os.execvpe(reply["command"][0], reply["command"], reply["env"])
-code, out, err = reply
-sys.stdout.buffer.write(out)
-sys.stderr.buffer.write(err)
-sys.exit(code)
-"""
 TEMPORARY_POD = "etcd-errand"
-SUCCESS = 0, b"", b""
-
-
-def streamed(command, env):
-    """A reply for which kubectl becomes this command."""
-    return {"command": list(map(str, command)), "env": env}
 
 
 @dataclasses.dataclass
@@ -87,7 +62,7 @@ class PluginRun:
         return Result(self.process.returncode, self.output, self.kubectl.answers[self.first_answer:])
 
 
-class Kubectl:
+class Kubectl(KubectlServer):
     """A test may set these at any time:
 
     plugin           the plugin to run
@@ -99,22 +74,17 @@ class Kubectl:
     """
 
     def __init__(self, stateful_set):
-        self.set, self.folder, self.plugin = stateful_set, stateful_set.folder, PLUGIN
+        self.set, self.plugin = stateful_set, PLUGIN
         self.allowed_changes, self.forbidden, self.upload_limit = set(), set(), None
-        self.intercept, self.contexts, self.env = None, {}, {"PATH": f"{self.folder}:{os.environ['PATH']}"}
-        self.changes, self.answers, self.errors, self.runs, self.temporary_pod = [], [], [], [], None
-        (self.folder / "kubectl").write_text(CLIENT % str(self.folder / "socket"))
-        (self.folder / "kubectl").chmod(0o755)
-        self.server = socketserver.ThreadingUnixStreamServer(str(self.folder / "socket"), self._serve)
-        self.server.daemon_threads = True
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        self.intercept, self.contexts, self.env = None, {}, {"PATH": f"{stateful_set.folder}:{os.environ['PATH']}"}
+        self.changes, self.answers, self.runs, self.temporary_pod = [], [], [], None
+        super().__init__(stateful_set.folder)
 
     def close(self):
         for run in self.runs:
             run.signal(signal.SIGKILL)
             run.process.wait()
-        self.server.shutdown()
-        self.server.server_close()
+        super().close()
 
     def start_usher(self, *arguments, stdin=subprocess.DEVNULL):
         return PluginRun(self, arguments, stdin)
@@ -123,20 +93,9 @@ class Kubectl:
         """Runs `kubectl usher ARGUMENTS` to its end."""
         return self.start_usher(*arguments).wait()
 
-    def _serve(self, connection, *_):
-        with connection.makefile("rb") as reader:
-            arguments, stdin = marshal.loads(reader.read())
-        flags = {}
-        while arguments[0] in ("--context", "--namespace", "-n"):
-            flags[arguments[0]], arguments = arguments[1], arguments[2:]
-        try:
-            kubectl = self.contexts.get(flags.get("--context"), self)
-            reply = kubectl._in_namespace(flags.get("--namespace"))._run(arguments[0], arguments[1:], stdin)
-        except Exception as error:  # the plugin would take it for an ordinary failure of kubectl
-            self.errors.append(f"kubectl {' '.join(arguments)}: {error!r}")
-            reply = 1, b"", b""
-        with contextlib.suppress(OSError):  # the test has killed the plugin
-            connection.sendall(marshal.dumps(reply))
+    def reply_to(self, call):
+        kubectl = self.contexts.get(call.flags.get("--context"), self)
+        return kubectl._in_namespace(call.flags.get("--namespace"))._run(call.verb, call.arguments, call.stdin)
 
     def _in_namespace(self, namespace):
         return self
@@ -145,10 +104,7 @@ class Kubectl:
         verbs = {"get": self._get, "logs": self._logs, "delete": self._delete, "patch": self._patch, "scale": self._scale, "annotate": self._annotate,
                  "set": self._set_env, "wait": self._wait, "rollout": self._rollout, "config": self._config,
                  "exec": lambda words: self._exec(words, stdin[:self.upload_limit]), "apply": lambda _: self._apply(stdin)}
-        try:
-            return (self.intercept and self.intercept(verb, arguments)) or verbs[verb](arguments)
-        except KubectlError as error:
-            return 1, b"", f"{error}\n".encode()
+        return (self.intercept and self.intercept(verb, arguments)) or verbs[verb](arguments)
 
     # -- reading --
     def _pod(self, name):

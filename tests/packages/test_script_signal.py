@@ -1,6 +1,6 @@
 """The start signal of a site that was detached after an earlier migration. kubectl is a shell function."""
 import pytest
-from plugin_user import shell
+from script_functions import shell
 
 
 @pytest.mark.parametrize("get, delete, expected", [
