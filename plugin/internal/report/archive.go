@@ -105,9 +105,9 @@ func (a *archive) entries() map[string]string {
 func (a *archive) writeTo(ctx context.Context, out io.Writer, now time.Time) error {
 	compressed := gzip.NewWriter(out)
 	packed := tar.NewWriter(compressed)
-	entries := a.entries()
+	entries, modified := a.entries(), now.Truncate(time.Second) // tar warns about a time that is rounded up into the future
 	for _, path := range slices.Sorted(maps.Keys(entries)) {
-		header := tar.Header{Typeflag: tar.TypeReg, Name: path, Mode: 0o600, Size: int64(len(entries[path])), ModTime: now.Truncate(time.Second)}
+		header := tar.Header{Typeflag: tar.TypeReg, Name: path, Mode: 0o600, Size: int64(len(entries[path])), ModTime: modified}
 		if strings.HasSuffix(path, "/") {
 			header.Typeflag, header.Mode = tar.TypeDir, 0o700
 		}

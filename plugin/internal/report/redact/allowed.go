@@ -24,33 +24,34 @@ var claimPaths = paths(
 // workloadPaths are the fields of a StatefulSet or a pod that are kept as they are. Annotations can hold a copy of the
 // whole object, and the message of a terminated container can be the end of its log, so neither is here.
 var workloadPaths = paths(
-	"metadata.(name|namespace|uid|generation|creationTimestamp|deletionTimestamp|"+
-		"deletionGracePeriodSeconds|ownerReferences.N.(kind|name|uid))",
+	"metadata.(name|namespace|uid|generation|creationTimestamp|deletionTimestamp|deletionGracePeriodSeconds)",
+	"metadata.ownerReferences.N.(kind|name|uid)",
 	"metadata.labels.(controller-revision-hash|helm%.sh/chart|app%.kubernetes%.io/(name|version|managed-by))",
 	"metadata.annotations.etcd-usher%.io/(members|replica-count|agent-level)",
-	"spec.(replicas|serviceName|podManagementPolicy|minReadySeconds|ordinals.start|updateStrategy.(type|"+
-		"rollingUpdate.(partition|maxUnavailable)))",
+	"spec.(replicas|serviceName|podManagementPolicy|minReadySeconds|ordinals.start)",
+	"spec.updateStrategy.(type|rollingUpdate.(partition|maxUnavailable))",
 	"spec.persistentVolumeClaimRetentionPolicy.(whenDeleted|whenScaled)",
 	"spec.volumeClaimTemplates.N.(metadata.name|spec.storageClassName|spec.resources.requests.storage)",
-	"spec.(nodeName|hostNetwork|dnsPolicy|serviceAccountName|priorityClassName|"+
-		"terminationGracePeriodSeconds|securityContext.(runAsUser|fsGroup))",
+	"spec.(nodeName|hostNetwork|dnsPolicy|serviceAccountName|priorityClassName|terminationGracePeriodSeconds)",
+	"spec.securityContext.(runAsUser|fsGroup)",
 	"spec.volumes.N.(name|persistentVolumeClaim.claimName|secret.secretName|configMap.name|emptyDir.(medium|sizeLimit)|hostPath.path)",
-	"spec.(initC|c)ontainers.N.(name|image|restartPolicy|resources.(limits|requests).(cpu|memory))",
-	"spec.(initC|c)ontainers.N.(volumeMounts.N.(name|mountPath)|ports.N.containerPort)",
-	"spec.(initC|c)ontainers.N.env.N.(name|valueFrom.(fieldRef.fieldPath|(secret|configMap)KeyRef.name))",
-	"spec.(initC|c)ontainers.N.envFrom.N.(secret|configMap)Ref.name",
-	"spec.(initC|c)ontainers.N.(startup|liveness|readiness)Probe.(httpGet.port|periodSeconds|timeoutSeconds|failureThreshold)",
-	"status.(phase|reason|podIP|hostIP|startTime|observedGeneration|replicas|(ready|current|updated|"+
-		"available)Replicas|(current|update)Revision)",
+	"spec.(initContainers|containers).N.(name|image|restartPolicy|resources.(limits|requests).(cpu|memory))",
+	"spec.(initContainers|containers).N.(volumeMounts.N.(name|mountPath)|ports.N.containerPort)",
+	"spec.(initContainers|containers).N.env.N.(name|valueFrom.(fieldRef.fieldPath|(secret|configMap)KeyRef.name))",
+	"spec.(initContainers|containers).N.envFrom.N.(secret|configMap)Ref.name",
+	"spec.(initContainers|containers).N.(startup|liveness|readiness)Probe.(httpGet.port|periodSeconds|timeoutSeconds|failureThreshold)",
+	"status.(phase|reason|podIP|hostIP|startTime|observedGeneration)",
+	"status.(replicas|(ready|current|updated|available)Replicas|(current|update)Revision)",
 	"status.conditions.N.(type|status|reason|lastTransitionTime)",
-	"status.(initC|c)ontainerStatuses.N.(name|imageID|ready|started|restartCount)",
-	"status.(initC|c)ontainerStatuses.N.(state|lastState).(waiting|running|terminated).(reason|exitCode|signal|startedAt|finishedAt)",
+	"status.(initContainerStatuses|containerStatuses).N.(name|imageID|ready|started|restartCount)",
+	"status.(initContainerStatuses|containerStatuses).N.(state|lastState)."+
+		"(waiting|running|terminated).(reason|exitCode|signal|startedAt|finishedAt)",
 )
 
 // The fields of a container that are kept only if they belong to one of the settings.
 var (
-	variablePaths = paths("spec.(initC|c)ontainers.N.env.N.value")
-	argumentPaths = paths("spec.(initC|c)ontainers.N.(command|args).[0-9]+")
+	variablePaths = paths("spec.(initContainers|containers).N.env.N.value")
+	argumentPaths = paths("spec.(initContainers|containers).N.(command|args).[0-9]+")
 )
 
 // settings are those of the agent and of etcd whose values are kept, as flags and as USHER_* or ETCD_* variables.

@@ -128,7 +128,7 @@ var (
 // useful. It stops at the end of such a line, and at the first nested object.
 func allowedJSONLine(line string) string {
 	var kept, dropped []string
-	for rest := line[1:]; ; {
+	for rest, hasMore := line[1:], true; hasMore; {
 		match := jsonName.FindStringSubmatch(rest)
 		if match == nil {
 			break
@@ -145,7 +145,7 @@ func allowedJSONLine(line string) string {
 		} else {
 			dropped = append(dropped, name)
 		}
-		rest = strings.TrimPrefix(rest[len(value):], ",")
+		rest, hasMore = strings.CutPrefix(rest[len(value):], ",")
 	}
 	if len(dropped) > 0 {
 		kept = append(kept, `"`+withheld+`":"`+strings.Join(dropped, " ")+`"`)
