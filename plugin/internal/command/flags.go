@@ -36,12 +36,16 @@ type Flag struct {
 	Name  string // without dashes
 	Short string // one letter, or empty
 	Value Kind
-	// IsValueOptional allows the flag alone. Its value then has to follow an equals sign.
+	// IsValueOptional allows the flag alone, for which Set gets Alone. A value then has to follow an equals sign.
 	IsValueOptional bool
 	Help            string // a newline continues it on the next line
 	// Set is called for each occurrence, in the order of the command line. Without a value, it gets "".
 	Set func(value string) error
 }
+
+// Alone is the value of a flag whose optional value is omitted. It differs from an empty value, which an unset shell
+// variable gives.
+const Alone = "true"
 
 // Group is a section of --help.
 type Group struct {
@@ -73,7 +77,7 @@ func (f Flag) take(value string) error {
 		switch {
 		case value == "false":
 			return nil
-		case value == "true":
+		case value == "true" && !f.IsValueOptional:
 			return f.Set("")
 		case f.Value == NoValue:
 			return cli.Usagef("--%s takes no value.", f.Name)
