@@ -255,3 +255,123 @@ func (a Agent) OlderSteps(ctx context.Context, isRollback bool, flags ...string)
 	}
 	return steps, len(steps) > 0
 }
+
+// IsUsageError is true if the agent, and not kubectl or the container runtime, has exited with the code for a wrong
+// command line. That is how an agent rejects a flag of a later release.
+func (r RawReply) IsUsageError() bool {
+	return r.ExitCode == int(cli.Usage) && strings.Contains(r.Text, "etcd-usher")
+}
+
+// RefuseNewerFlags returns an error if the agent's age explains why it has rejected these flags of `restore`.
+func (a Agent) RefuseNewerFlags(ctx context.Context, flags []string) error {
+	if flag := newerRestoreFlag(flags); flag != "" && a.Lacks(ctx, "--to-revision") {
+		return cli.Refusef("etcd-usher in %s is too old for %s. Upgrade etcd-usher in all pods of %s first. %s",
+			a.Pod, flag, a.Site.Set, cli.NothingChanged)
+	}
+	return nil
+}
+
+// newerRestoreFlag returns the first flag that came with the same release as --to-revision. Only the value of --join did.
+func newerRestoreFlag(flags []string) string {
+	for _, flag := range flags {
+		name, _, hasValue := strings.Cut(flag, "=")
+		switch {
+		case name == "--join" && hasValue, name == "--reset-root-password":
+			return flag
+		case name == "--decryption-key", strings.HasPrefix(name, "--to-"):
+			return name
+		}
+	}
+	return ""
+}
+
+// olderText runs a command without a time limit, and returns its standard output, followed by its standard error.
+func (a Agent) olderText(ctx context.Context, input io.Reader, words ...string) (text string, exitCode int) {
+	stdout, stderr := &kubectl.Buffer{Limit: maxTextBytes, Truncates: true}, &kubectl.Buffer{Limit: maxTextBytes, Truncates: true}
+	err := a.Exec(ctx, kubectl.Process{Stdin: input, Stdout: stdout, Stderr: stderr}, words...)
+	return strings.Trim(cli.Plain(strings.TrimRight(stdout.String(), "\n")+"\n"+stderr.String()), "\n"), kubectl.ExitCode(err)
+}
+
+// OlderVolume is the volume of a member.
+type OlderVolume struct{ Pod, MemberID string }
+
+// OlderRescue is what `rescue` says about the volumes that are left. Without a usable answer, it has only the Text.
+type OlderRescue struct {
+	Text        string
+	Newest      OlderVolume // zero unless the agent has named exactly one volume, and allows its use
+	HasNoVolume bool        // the agent knows of no volume with data
+}
+
+var newestVolume = regexp.MustCompile(`(?m)^([^ \n]+) \(([0-9a-f]+), .*: its volume has the newest data that is left\. `)
+
+// AskOlderRescue runs `rescue` with these flags. That command changes nothing.
+func (a Agent) AskOlderRescue(ctx context.Context, flags ...string) OlderRescue {
+	text, _ := a.olderText(ctx, nil, append([]string{"rescue"}, flags...)...) // both findings need their phrase
+	return olderRescue(text)
+}
+
+func olderRescue(text string) OlderRescue {
+	rescue := OlderRescue{Text: text, HasNoVolume: strings.Contains(text, "no volume with data was heard of")}
+	if matches := newestVolume.FindAllStringSubmatch(text, -1); len(matches) == 1 {
+		rescue.Newest = OlderVolume{Pod: matches[0][1], MemberID: matches[0][2]}
+	}
+	return rescue
+}
+
+// OlderCheck is what `snapshot --check` says about a location.
+type OlderCheck struct {
+	Text string
+	// Snapshot is the full name of the location's snapshot. It is empty unless that is intact, and fits on the volume.
+	Snapshot            string
+	IsLost              bool // there is neither a result nor an error, so the connection was lost
+	MentionsCredentials bool
+}
+
+var (
+	intactSnapshot  = regexp.MustCompile(`(?m)^(.+?) is whole: [0-9.]* [kM]B, `)
+	credentialsWord = regexp.MustCompile(`AWS_| keys |credentials`)
+)
+
+// CheckOlderSnapshot lets the agent read the newest snapshot of a location. `credentials` are the lines that
+// --s3-credentials=- reads. Without them, the agent uses those that its pod started with.
+func (a Agent) CheckOlderSnapshot(ctx context.Context, location, credentials string) OlderCheck {
+	words := []string{"snapshot", location, "--check"}
+	if credentials != "" {
+		words = append(words, "--s3-credentials=-")
+	}
+	return olderCheck(a.olderText(ctx, strings.NewReader(credentials), words...))
+}
+
+func olderCheck(text string, exitCode int) OlderCheck {
+	names := firstGroups(intactSnapshot, text)
+	check := OlderCheck{Text: text, IsLost: exitCode == 0 && len(names) == 0, MentionsCredentials: credentialsWord.MatchString(text)}
+	if len(names) == 1 && !strings.Contains(text, "warning: there is no room to restore it here") {
+		check.Snapshot = names[0]
+	}
+	return check
+}
+
+// OlderUpload is what `receive` says about an upload. It is zero if the agent has not responded.
+type OlderUpload struct {
+	Location    string // of the stored snapshot; empty if nothing was stored
+	Refusal     string // the agent's text, if it has reported an error
+	IsTruncated bool   // the cause of that error is the checksum, so another attempt can succeed
+}
+
+var storedSnapshot = regexp.MustCompile(`(?m)^file:/.*`)
+
+// UploadToOlder copies a snapshot to the agent's volume. If `kubectl exec` truncates it, the agent stores nothing.
+func (a Agent) UploadToOlder(ctx context.Context, snapshot io.Reader) OlderUpload {
+	text, _ := a.olderText(ctx, snapshot, "receive") // only the location proves a success
+	return olderUpload(text)
+}
+
+func olderUpload(text string) OlderUpload {
+	if location := storedSnapshot.FindString(text); location != "" {
+		return OlderUpload{Location: location}
+	}
+	if !strings.Contains(text, "etcd-usher receive: ") {
+		return OlderUpload{}
+	}
+	return OlderUpload{Refusal: text, IsTruncated: strings.Contains(text, "is no whole snapshot")}
+}
