@@ -50,7 +50,8 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		"-nprod --from-context=west move":            `prod|west|unset|false|false|[]|[]`,
 		"--dry-run -n=prod migrate -y etcd-0":        `prod||unset|true|true|[]|["etcd-0"]`,
 		"-n migrate migrate --dry-run=false":         `migrate||unset|false|false|[]|[]`,
-		"migrate --join etcd-0":                      `|||false|false|[]|["etcd-0"]`,
+		"migrate --join etcd-0":                      `||true|false|false|[]|["etcd-0"]`,
+		"migrate --join= etcd-0":                     `|||false|false|[]|["etcd-0"]`,
 		"migrate --join=c1 -- --from":                `||c1|false|false|[]|["--from"]`,
 		"--as me migrate -s x --disable-compression": `||unset|false|false|["--as=me" "--server=x" "--disable-compression"]|[]`,
 	} {

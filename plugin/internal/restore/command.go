@@ -83,7 +83,8 @@ func RescueCommand(env *command.Env) *command.Command {
 	r := newRestore(env, options{isRescue: true})
 	flags := command.Group{Title: "flags", Flags: r.sharedFlags(env)}
 	unlisted := command.Group{Flags: []command.Flag{{Name: "from", Value: command.Snapshot, Set: func(string) error {
-		return cli.Exitf(cli.Usage, "rescue selects the newest volume automatically. To restore a snapshot, use `kubectl usher restore --from`")
+		return cli.Exitf(cli.Usage, "rescue selects the newest volume automatically. "+
+			"To restore a snapshot, use `kubectl usher restore --from`")
 	}}}}
 	return &command.Command{
 		Name:        "rescue",

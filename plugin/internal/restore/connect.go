@@ -143,7 +143,7 @@ func (r *restore) scaleUp(ctx context.Context) error {
 		return cli.Refusef("%s has no pods, and the %s needs them to access the volumes. Scale it up first: %s",
 			r.site.Set, r.Command, r.site.Kubectl.Printed("scale", "statefulset", r.site.Set, "--replicas=N"))
 	}
-	if r.source == "" { // otherwise the check of the snapshot has included this
+	if r.source == "" { // the agent has accepted a snapshot only after the same check
 		if err := r.checkMigrationTargetIsLost(ctx, set); err != nil {
 			return err
 		}

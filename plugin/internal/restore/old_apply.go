@@ -133,7 +133,8 @@ func (o *oldMethod) finish(ctx context.Context, oldID, newID string) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		o.Warnf("the next restore would take itself for this one. To prevent that, run: %s", o.site.Kubectl.Printed(unmark...))
+		o.Warnf("cannot remove the annotation %s. While it exists, the old restore method reports this restore "+
+			"instead of making another. Run: %s", restoringAnnotation, o.site.Kubectl.Printed(unmark...))
 	}
 	if newID == oldID {
 		return cli.Failf("the old cluster %s has started again, and nothing was restored. Run the same command again", oldID)

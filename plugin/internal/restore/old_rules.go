@@ -34,7 +34,9 @@ type oldFacts struct {
 }
 
 // firstPod is the only pod that bootstraps a cluster.
-func (f oldFacts) firstPod() string { return fmt.Sprintf("%s-%d", f.set.Name, site.FirstOrdinal(f.set)) }
+func (f oldFacts) firstPod() string {
+	return fmt.Sprintf("%s-%d", f.set.Name, site.FirstOrdinal(f.set))
+}
 
 // oldID is the cluster that the restore replaces. The record has none while an earlier restore is unfinished.
 func (f oldFacts) oldID() string {
@@ -59,13 +61,15 @@ func checkOldFacts(facts oldFacts, gone goneList) error {
 	name, setting := facts.set.Name, unsafeSetting(facts.set)
 	switch {
 	case facts.record[clusterIDKey] == "" && facts.record[replacedKey] == "":
-		return cli.Refusef("%s has not bootstrapped a cluster yet. To bootstrap it from the snapshot, set restore.from (USHER_RESTORE_FROM)", name)
+		return cli.Refusef("%s has not bootstrapped a cluster yet. "+
+			"To bootstrap it from the snapshot, set restore.from (USHER_RESTORE_FROM)", name)
 	case !agent.IsWord(facts.oldID()):
 		return refuseOldMethod("%q in the set record or the annotation %s is not a cluster ID", facts.oldID(), restoringAnnotation)
 	case setting != "":
 		return refuseOldMethod("%s, or upgrade etcd-usher", setting)
 	case hasMigratedAway(facts.record):
-		return refuseOldMethod("the members of %s have migrated away, so it would create a second cluster. Run the command at the target", name)
+		return refuseOldMethod("the members of %s have migrated away, so it would create a second cluster. "+
+			"Run the command at the target", name)
 	case gone.has(facts.firstPod()):
 		return refuseOldMethod("it bootstraps in %s, which --gone excludes. Start that pod, with a new volume if its own is lost, "+
 			"and remove it from --gone", facts.firstPod())

@@ -98,7 +98,8 @@ func (o *oldMethod) checkAgreement(ctx context.Context, newest agent.OlderVolume
 		}
 		if other := o.askAboutVolumes(ctx); other.Newest != newest {
 			o.Sayf("But the agent in %s reports:\n%s", pod, other.Text)
-			return cli.Refusef("the pods disagree about the newest volume, so the network between them may be partitioned. Nothing was changed")
+			return cli.Refusef("the pods disagree about the newest volume, so the network between them may be partitioned. " +
+				"Nothing was changed")
 		}
 	}
 	return nil
