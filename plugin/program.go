@@ -1,8 +1,22 @@
 package main
 
 import (
+	"etcd-usher/plugin/internal/approve"
+	"etcd-usher/plugin/internal/archives"
 	"etcd-usher/plugin/internal/command"
 	"etcd-usher/plugin/internal/defrag"
+	"etcd-usher/plugin/internal/explain"
+	"etcd-usher/plugin/internal/grow"
+	"etcd-usher/plugin/internal/history"
+	"etcd-usher/plugin/internal/migrate"
+	"etcd-usher/plugin/internal/names"
+	"etcd-usher/plugin/internal/removemember"
+	"etcd-usher/plugin/internal/replace"
+	"etcd-usher/plugin/internal/report"
+	"etcd-usher/plugin/internal/restore"
+	"etcd-usher/plugin/internal/rotate"
+	"etcd-usher/plugin/internal/snapshot"
+	"etcd-usher/plugin/internal/status"
 	"etcd-usher/plugin/internal/verify"
 	"etcd-usher/plugin/internal/version"
 )
@@ -36,14 +50,34 @@ exit codes:
 func newProgram(env *command.Env) *command.Program {
 	return &command.Program{Env: env, Header: header, Footer: footer, Sections: []command.Section{
 		{Title: "inspection commands", Commands: []*command.Command{
+			status.Command(env),
+			explain.Command(env),
+			report.Command(env),
 			verify.Command(env),
 			version.Command(env),
 		}},
-		{Title: "membership commands", Commands: []*command.Command{}},
+		{Title: "membership commands", Commands: []*command.Command{
+			replace.Command(env),
+			removemember.Command(env),
+			approve.Command(env),
+		}},
 		{Title: "setup and maintenance commands", Commands: []*command.Command{
 			defrag.Command(env),
+			grow.Command(env),
+			rotate.CACommand(env),
+			rotate.PasswordCommand(env),
 		}},
-		{Title: "backup and recovery commands", Commands: []*command.Command{}},
-		{Title: "migration commands", Commands: []*command.Command{}},
+		{Title: "backup and recovery commands", Commands: []*command.Command{
+			snapshot.Command(env),
+			history.ChangesCommand(env),
+			history.UndeleteCommand(env),
+			restore.Command(env),
+			restore.RescueCommand(env),
+			archives.Command(env),
+		}},
+		{Title: "migration commands", Commands: []*command.Command{
+			migrate.Command(env),
+			names.Command(env),
+		}},
 	}}
 }
