@@ -38,7 +38,7 @@ func (s *Selection) FindSets(ctx context.Context, sites Pair) (Pair, error) {
 // findTarget does not require the permission to list StatefulSets: a user who lacks it gets the default.
 func findTarget(ctx context.Context, client kubectl.Client, fromSet string) (string, error) {
 	sets, err := kubectl.List[appsv1.StatefulSet](ctx, client, "statefulsets")
-	if err != nil && !isForbidden(err) {
+	if err != nil && !kubectl.IsForbidden(err) {
 		return "", cli.Failf("cannot read the StatefulSets in context %s: %v", client.Context, err)
 	}
 	switch targets := targetsOf(sets, fromSet); len(targets) {
@@ -72,10 +72,4 @@ func findSource(ctx context.Context, target site.Site) (string, error) {
 		return "", cli.Failf("cannot read the StatefulSet %s in context %s: %v", target.Set, target.Kubectl.Context, err)
 	}
 	return cmp.Or(set.Annotations[FromSetAnnotation], site.DefaultSet), nil
-}
-
-// isForbidden recognizes the status reason that kubectl prints for a missing permission.
-func isForbidden(err error) bool {
-	failed, ok := errors.AsType[*kubectl.Error](err)
-	return ok && strings.Contains(failed.Stderr, "(Forbidden)")
 }

@@ -13,3 +13,9 @@ func LastErrorLine(err error) string {
 	}
 	return err.Error()
 }
+
+// IsForbidden is true if the API server has answered that the user lacks a permission.
+func IsForbidden(err error) bool {
+	failed, ok := errors.AsType[*Error](err)
+	return ok && strings.Contains(failed.Stderr, "Error from server (Forbidden)")
+}
