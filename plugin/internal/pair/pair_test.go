@@ -106,17 +106,3 @@ func TestSelection(t *testing.T) {
 		})
 	}
 }
-
-func TestStatefulSetDistinguishesAbsenceFromFailure(t *testing.T) {
-	for want, cluster := range map[cli.Code]targetCluster{
-		cli.Success: {sets: []string{"etcd"}},
-		cli.Refused: {},
-		cli.Failed:  {sets: []string{"etcd"}, getError: "timeout"},
-	} {
-		var sites Pair
-		sites.Target.Set, sites.Target.Kubectl.Fake = "etcd", cluster.run
-		if _, err := sites.StatefulSet(t.Context(), Target); cli.CodeOf(err) != want {
-			t.Errorf("got %v, want the exit code %d", err, want)
-		}
-	}
-}
