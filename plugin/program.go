@@ -8,6 +8,7 @@ import (
 	"etcd-usher/plugin/internal/explain"
 	"etcd-usher/plugin/internal/grow"
 	"etcd-usher/plugin/internal/history"
+	"etcd-usher/plugin/internal/hosts"
 	"etcd-usher/plugin/internal/migrate"
 	"etcd-usher/plugin/internal/names"
 	"etcd-usher/plugin/internal/removemember"
@@ -17,6 +18,7 @@ import (
 	"etcd-usher/plugin/internal/rotate"
 	"etcd-usher/plugin/internal/snapshot"
 	"etcd-usher/plugin/internal/status"
+	"etcd-usher/plugin/internal/values"
 	"etcd-usher/plugin/internal/verify"
 	"etcd-usher/plugin/internal/version"
 )
@@ -76,8 +78,10 @@ func newProgram(env *command.Env) *command.Program {
 			archives.Command(env),
 		}},
 		{Title: "migration commands", Commands: []*command.Command{
+			values.Command(env),
 			migrate.Command(env),
 			names.Command(env),
+			hosts.Command(env),
 		}},
 	}}
 }
