@@ -9,6 +9,7 @@ import (
 	"etcd-usher/plugin/internal/grow"
 	"etcd-usher/plugin/internal/history"
 	"etcd-usher/plugin/internal/hosts"
+	"etcd-usher/plugin/internal/inject"
 	"etcd-usher/plugin/internal/migrate"
 	"etcd-usher/plugin/internal/names"
 	"etcd-usher/plugin/internal/removemember"
@@ -64,6 +65,7 @@ func newProgram(env *command.Env) *command.Program {
 			approve.Command(env),
 		}},
 		{Title: "setup and maintenance commands", Commands: []*command.Command{
+			inject.Command(env),
 			defrag.Command(env),
 			grow.Command(env),
 			rotate.CACommand(env),

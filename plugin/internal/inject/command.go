@@ -1,0 +1,183 @@
+// Package inject is `kubectl usher inject`, which adds the agent to the manifests of any etcd chart.
+//
+// Its subpackages are the steps, in this order:
+//
+//	manifest      parses the input, records each edit as a patch, and prints the result
+//	plan          decides, and refuses what it cannot know; all rules about charts are there
+//	library       renders the agent's containers and objects with Helm
+//	change        edits the documents
+//	check         --check: compares the plan with the running cluster, in place of the change
+//	postrenderer  --for-helm
+package inject
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"etcd-usher/plugin/internal/backup"
+	"etcd-usher/plugin/internal/cli"
+	"etcd-usher/plugin/internal/command"
+	"etcd-usher/plugin/internal/inject/check"
+	"etcd-usher/plugin/internal/inject/library"
+	"etcd-usher/plugin/internal/inject/manifest"
+	"etcd-usher/plugin/internal/inject/postrenderer"
+	"etcd-usher/plugin/internal/site"
+	"etcd-usher/plugin/internal/version"
+)
+
+// releasedImage is the default of --image. It is empty unless a release sets it, with
+// -ldflags "-X etcd-usher/plugin/internal/inject.releasedImage=IMAGE".
+var releasedImage string
+
+const help = `usage: kubectl usher inject [--image IMAGE] [FLAGS] <MANIFESTS
+
+Adds etcd-usher to each etcd StatefulSet in the manifests on standard input, and prints them.
+It takes its settings from etcd's flags and variables, and exits with 3 if one cannot be known.
+It needs helm. The pods need Kubernetes 1.29 or later. Only --check uses the cluster.
+
+examples:
+  kubectl usher inject --image IMAGE <etcd.yaml | kubectl apply -f -
+  helm get manifest db | kubectl usher inject --image IMAGE --check --snapshot before.db
+  kubectl usher inject --for-helm
+`
+
+type inject struct {
+	*command.Env
+	flags
+	selection site.Selection
+}
+
+// Command describes the command.
+func Command(env *command.Env) *command.Command {
+	i := &inject{Env: env, selection: site.Selection{Env: env}}
+	return &command.Command{
+		Name:    "inject",
+		Summary: "add etcd-usher to the manifests of any etcd chart",
+		Help:    help,
+		Groups:  append(i.groups(), i.selection.Flags("all that run etcd")),
+		Run:     i.run,
+	}
+}
+
+func (i *inject) run(ctx context.Context, _ []string) error {
+	helm := library.HelmProgram()
+	if _, err := exec.LookPath(helm); err != nil {
+		return cli.Failf("inject needs helm 3 or 4 on the PATH, also without a chart: it evaluates Helm templates.")
+	}
+	if i.mode == installForHelm {
+		return i.installPostRenderer(ctx, helm)
+	}
+	if i.image = cmp.Or(i.image, releasedImage); i.image == "" {
+		return cli.Usagef("this plugin is not a release, so it needs the agent's image: --image REGISTRY/etcd-usher:%s.", version.Plugin)
+	}
+	if err := i.validate(); err != nil {
+		return err
+	}
+	input, err := i.readInput(ctx)
+	if err != nil {
+		return err
+	}
+	i.options.Set, i.options.IsForCheck = i.selection.Set, i.mode == checkCluster
+	job := injection{options: i.options, image: i.image, renderer: library.Helm{Program: helm}}
+	if i.mode == checkCluster {
+		return i.check(ctx, job, input)
+	}
+	return i.print(ctx, job, input)
+}
+
+func (i *inject) readInput(ctx context.Context) (string, error) {
+	if i.Terminal() != nil {
+		return "", cli.Usagef("inject reads manifests from standard input: use a pipe, or <FILE.")
+	}
+	input, err := cli.Await(ctx, func() ([]byte, error) { return io.ReadAll(io.LimitReader(i.In(), manifest.MaxBytes+1)) })
+	switch {
+	case err != nil:
+		return "", cli.Failf("cannot read standard input.")
+	case len(input) == 0:
+		return "", cli.Failf("standard input is empty. Check the command that renders the manifests.")
+	case len(input) > manifest.MaxBytes:
+		return "", cli.Failf("the input exceeds %d MiB. Pass only etcd's manifests.", manifest.MaxBytes>>20)
+	}
+	return string(input), nil
+}
+
+func (i *inject) print(ctx context.Context, job injection, input string) error {
+	prepared, err := job.prepare(ctx, input)
+	if err != nil {
+		return err
+	}
+	output, summary, err := prepared.apply(cmp.Or(i.output, allManifests))
+	if err != nil {
+		return err
+	}
+	_, _ = fmt.Fprintf(i.Err(), "%s\n\n", cli.Plain(strings.Join(summary, "\n")))
+	// The reader may be slow, as a pager is.
+	if _, err := cli.Await(ctx, func() (int, error) { return io.WriteString(i.Out(), output) }); err != nil {
+		return cli.Failf("cannot print the manifests: %v", err)
+	}
+	return nil
+}
+
+func (i *inject) check(ctx context.Context, job injection, input string) error {
+	if i.output != "" {
+		return cli.Usagef("--check prints no manifests, so it takes no --output.")
+	}
+	if err := checkSnapshotFile(i.snapshot); err != nil {
+		return err
+	}
+	prepared, err := job.prepare(ctx, input)
+	switch {
+	case err != nil:
+		return err
+	case len(prepared.jobs) == 0:
+		return cli.Refusef("%s. Use `kubectl usher status`.", strings.Join(prepared.unchanged, "\n"))
+	case len(prepared.jobs) > 1 && i.snapshot != "":
+		return cli.Usagef("--snapshot is for one StatefulSet: select it with --set.")
+	}
+	subjects := make([]check.Subject, len(prepared.jobs))
+	for n, each := range prepared.jobs {
+		if subjects[n], err = check.NewSubject(each); err != nil {
+			return cli.Failf("%v.", err)
+		}
+	}
+	return check.Run(ctx, &i.selection, subjects, i.snapshot)
+}
+
+func checkSnapshotFile(name string) error {
+	if name == "" {
+		return nil
+	}
+	if err := backup.CheckOutputFile(name); err != nil {
+		return err
+	}
+	if backup.Exists(name) {
+		return cli.Usagef("%s exists. Choose another file for --snapshot.", name)
+	}
+	return nil
+}
+
+func (i *inject) installPostRenderer(ctx context.Context, helm string) error {
+	if len(i.Typed) != 2 {
+		return cli.Usagef("--for-helm takes no other flags. Give each to helm: --post-renderer-args=--image=IMAGE.")
+	}
+	// The name of a link could select another command, as kubectl-usher-status does.
+	plugin, err := os.Executable()
+	if err == nil {
+		plugin, err = filepath.EvalSymlinks(plugin)
+	}
+	if err != nil {
+		return cli.Failf("cannot find the path of this plugin: %v", err)
+	}
+	value, err := postrenderer.Helm{Program: helm, Errors: i.Err()}.Install(ctx, plugin)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(i.Out(), value)
+	return err
+}
