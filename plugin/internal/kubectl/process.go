@@ -63,6 +63,12 @@ func ExitCode(err error) int {
 	return -1
 }
 
+// IsInstalled is true if the name is that of an executable file, or of a program on the PATH.
+func IsInstalled(program string) bool {
+	_, err := exec.LookPath(program)
+	return err == nil
+}
+
 // Run returns when the program has exited, and all its output is written. The end of the context kills it.
 func (p Process) Run(ctx context.Context) error {
 	errorText := &Buffer{Limit: maxErrorBytes, Truncates: true}
