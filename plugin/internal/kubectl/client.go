@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"etcd-usher/plugin/internal/cli"
@@ -20,8 +19,8 @@ const callLimit = 10 * time.Minute
 // A kuberc can change the defaults of kubectl's flags, for example make `delete` interactive.
 var withoutPreferences = []string{"KUBECTL_KUBERC=false", "KUBERC=off"}
 
-// destructiveVerbs remove objects, or make Kubernetes stop pods.
-var destructiveVerbs = []string{"delete", "drain", "replace", "rollout", "scale", "set"}
+// harmlessVerbs neither remove an object nor change a workload. All other verbs need Destroy.
+var harmlessVerbs = []string{"annotate", "api-versions", "apply", "auth", "config", "create", "exec", "get", "logs", "version", "wait"}
 
 // Client runs kubectl in one context and namespace. It is a value: the methods that return a Client change a copy.
 type Client struct {
@@ -85,7 +84,7 @@ func (c Client) Stream(ctx context.Context, process Process, args ...string) err
 }
 
 func checkVerb(args []string) error {
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") || slices.Contains(destructiveVerbs, args[0]) {
+	if len(args) == 0 || !slices.Contains(harmlessVerbs, args[0]) {
 		return fmt.Errorf("internal error: `kubectl %s` must begin with a verb that is not destructive", cli.ShellWords(args...))
 	}
 	return nil

@@ -57,7 +57,7 @@ func TestOnlyDestroyRunsADestructiveVerb(t *testing.T) {
 		calls = append(calls, strings.Join(process.Args, " "))
 		return nil
 	}}
-	for _, args := range [][]string{{"delete", "pod", "etcd-0"}, {"scale"}, {"-n", "prod", "delete"}, {}} {
+	for _, args := range [][]string{{"delete", "pod", "etcd-0"}, {"scale"}, {"patch"}, {"taint"}, {"-n", "prod", "delete"}, {}} {
 		if _, err := client.Run(t.Context(), args...); err == nil || client.Stream(t.Context(), Process{}, args...) == nil {
 			t.Errorf("%q is accepted", args)
 		}
