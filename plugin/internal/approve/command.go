@@ -56,12 +56,13 @@ func Command(env *command.Env) *command.Command {
 		env.DryRunFlag("only show what the pod asks for"),
 	}}
 	return &command.Command{
-		Name:    "approve",
-		Summary: "show why a pod waits for a permit (a one-time approval), and grant it",
-		Help:    help,
-		Groups:  []command.Group{flags, a.selection.Flags(""), env.OutputFlags()},
-		Operand: command.OneOperand(command.Pod),
-		Run:     a.run,
+		Name:     "approve",
+		Mistaken: []string{"permit"},
+		Summary:  "show why a pod waits for a permit (a one-time approval), and grant it",
+		Help:     help,
+		Groups:   []command.Group{flags, a.selection.Flags(""), env.OutputFlags()},
+		Operand:  command.OneOperand(command.Pod),
+		Run:      a.run,
 	}
 }
 

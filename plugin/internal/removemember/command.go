@@ -56,12 +56,13 @@ func Command(env *command.Env) *command.Command {
 		env.DryRunFlag("print the steps, and change nothing"),
 	}}
 	return &command.Command{
-		Name:    "remove-member",
-		Summary: "remove members that are dead or have no agent",
-		Help:    help,
-		Groups:  []command.Group{flags, r.selection.Flags(site.OnlySet), env.OutputFlags()},
-		Operand: func([]string) command.Kind { return "MEMBER" },
-		Run:     r.run,
+		Name:     "remove-member",
+		Mistaken: []string{"retire"},
+		Summary:  "remove members that are dead or have no agent",
+		Help:     help,
+		Groups:   []command.Group{flags, r.selection.Flags(site.OnlySet), env.OutputFlags()},
+		Operand:  func([]string) command.Kind { return "MEMBER" },
+		Run:      r.run,
 	}
 }
 
