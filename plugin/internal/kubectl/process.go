@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -67,6 +68,15 @@ func ExitCode(err error) int {
 func IsInstalled(program string) bool {
 	_, err := exec.LookPath(program)
 	return err == nil
+}
+
+// Locate returns the absolute path of a program, as a shell finds it. It does not resolve links.
+func Locate(program string) (string, error) {
+	found, err := exec.LookPath(program)
+	if err != nil && !errors.Is(err, exec.ErrDot) {
+		return "", err
+	}
+	return filepath.Abs(found)
 }
 
 // Run returns when the program has exited, and all its output is written. The end of the context kills it.
