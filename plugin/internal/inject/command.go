@@ -16,8 +16,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 
 	"etcd-usher/plugin/internal/backup"
@@ -27,6 +25,7 @@ import (
 	"etcd-usher/plugin/internal/inject/library"
 	"etcd-usher/plugin/internal/inject/manifest"
 	"etcd-usher/plugin/internal/inject/postrenderer"
+	"etcd-usher/plugin/internal/kubectl"
 	"etcd-usher/plugin/internal/site"
 	"etcd-usher/plugin/internal/version"
 )
@@ -67,7 +66,7 @@ func Command(env *command.Env) *command.Command {
 
 func (i *inject) run(ctx context.Context, _ []string) error {
 	helm := library.HelmProgram()
-	if _, err := exec.LookPath(helm); err != nil {
+	if !kubectl.IsInstalled(helm) {
 		return cli.Failf("inject needs helm 3 or 4 on the PATH, also without a chart: it evaluates Helm templates.")
 	}
 	if i.mode == installForHelm {
@@ -166,11 +165,7 @@ func (i *inject) installPostRenderer(ctx context.Context, helm string) error {
 	if len(i.Typed) != 2 {
 		return cli.Usagef("--for-helm takes no other flags. Give each to helm: --post-renderer-args=--image=IMAGE.")
 	}
-	// The name of a link could select another command, as kubectl-usher-status does.
-	plugin, err := os.Executable()
-	if err == nil {
-		plugin, err = filepath.EvalSymlinks(plugin)
-	}
+	plugin, err := postrenderer.PluginPath(os.Args[0])
 	if err != nil {
 		return cli.Failf("cannot find the path of this plugin: %v", err)
 	}

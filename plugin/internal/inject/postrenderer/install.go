@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/kubectl"
@@ -20,6 +21,7 @@ import (
 const (
 	pluginName = "etcd-usher-inject"
 	scriptName = "post-render"
+	helmLimit  = 2 * time.Minute
 )
 
 // script also writes the messages to the terminal. Helm 3 shows them only after a failure, and Helm 4 never does.
@@ -39,6 +41,16 @@ runtimeConfig:
   platformCommand:
     - command: ${HELM_PLUGIN_DIR}/` + scriptName + `
 `
+
+// PluginPath returns the path under which Helm can run this plugin later. `invokedAs` is the first word of its command
+// line. Links are not resolved, because krew deletes their target in an upgrade. In a checkout, the path is that of the
+// launcher, which rebuilds the program when needed.
+func PluginPath(invokedAs string) (string, error) {
+	if launcher := os.Getenv("KUBECTL_USHER_LAUNCHER"); launcher != "" {
+		return launcher, nil
+	}
+	return kubectl.Locate(invokedAs)
+}
 
 // Helm is the helm for which the post-renderer is installed.
 type Helm struct {
@@ -83,6 +95,8 @@ func (h Helm) directory(ctx context.Context, isHelm3 bool) (string, error) {
 }
 
 func (h Helm) ask(ctx context.Context, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, helmLimit)
+	defer cancel()
 	output, err := kubectl.Process{Program: h.Program, Args: args, Stderr: h.Errors}.Output(ctx)
 	return strings.TrimRight(string(output), "\r\n"), err
 }
