@@ -16,6 +16,7 @@ import (
 const (
 	probeLimit     = 30 * time.Second // the node of a pod may have failed
 	listingLimit   = time.Minute
+	commandLimit   = 10 * time.Minute // preflight waits for each member that does not respond
 	maxMessageSize = 64 << 10
 )
 
@@ -49,6 +50,8 @@ func (c *checker) probe(ctx context.Context, args ...string) string {
 
 // ask runs a command of the agent in the temporary pod, and prints nothing.
 func (c *checker) ask(ctx context.Context, words ...string) answer {
+	ctx, cancel := context.WithTimeout(ctx, commandLimit)
+	defer cancel()
 	stdout, stderr := &kubectl.Buffer{Limit: kubectl.MaxOutputBytes}, &kubectl.Buffer{Limit: maxMessageSize, Truncates: true}
 	err := c.agent.Exec(ctx, kubectl.Process{Stdout: stdout, Stderr: stderr}, words...)
 	return answer{exitCode: kubectl.ExitCode(err), stdout: stdout.String(), stderr: stderr.String()}

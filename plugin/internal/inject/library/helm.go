@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	"time"
 
 	"sigs.k8s.io/yaml"
 
@@ -20,6 +21,9 @@ import (
 	"etcd-usher/plugin/internal/inject/manifest"
 	"etcd-usher/plugin/internal/kubectl"
 )
+
+// renderLimit is generous, because Helm needs less than a second on an idle machine.
+const renderLimit = 5 * time.Minute
 
 // resultTemplate includes each named template for each context. The texts are in base64, so Helm does not rewrite them.
 const resultTemplate = `{{- $request := .Files.Get "request.json" | fromJson }}
@@ -50,6 +54,8 @@ func (h Helm) Render(ctx context.Context, requests []Request) ([]Parts, error) {
 	if err := writeChart(chart, requests); err != nil {
 		return nil, cli.Failf("cannot write to %s.", chart)
 	}
+	ctx, cancel := context.WithTimeout(ctx, renderLimit)
+	defer cancel()
 	output, err := kubectl.Process{
 		Program: h.Program,
 		Args:    []string{"template", chart, "--kube-version=1.29.0"},
