@@ -54,11 +54,15 @@ func (p *planner) deriveClientAccess() {
 	}
 }
 
+var domainAndPort = regexp.MustCompile(`^(\.[^:/,]*)?:`)
+
 // serviceHost returns the name of the headless Service, with the domain that it has in the peer URL.
 func serviceHost(service, peerURL string) string {
-	pattern := regexp.MustCompile(`\)\.(` + regexp.QuoteMeta(service) + `(?:\.[^:/,]*)?):`)
-	if match := pattern.FindStringSubmatch(peerURL); match != nil {
-		return match[1]
+	// The name follows a reference to the pod, such as $(POD_NAME).
+	for _, rest, found := strings.Cut(peerURL, ")."+service); found; _, rest, found = strings.Cut(rest, ")."+service) {
+		if match := domainAndPort.FindStringSubmatch(rest); match != nil {
+			return service + match[1]
+		}
 	}
 	return service + ".$(POD_NAMESPACE).svc"
 }

@@ -64,7 +64,7 @@ const (
 )
 
 // findEtcd returns nil unless the document is a StatefulSet that runs etcd. It takes the container with the strongest
-// evidence.
+// evidence. The agent is evidence too, because its launcher replaces a command that may have been the only other one.
 func (in *input) findEtcd(document *manifest.Document) *planner {
 	if document.Kind != "StatefulSet" || document.Object["apiVersion"] != "apps/v1" {
 		return nil
@@ -88,7 +88,7 @@ func (in *input) findEtcd(document *manifest.Document) *planner {
 			p.isAmbiguous = true
 		}
 	}
-	if best == noEvidence {
+	if best == noEvidence && agentImage(p.Pod()) == "" {
 		return nil
 	}
 	return p
