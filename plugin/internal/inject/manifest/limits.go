@@ -8,15 +8,17 @@ import (
 )
 
 const (
-	// MaxBytes limits the input. It also limits the documents with YAML aliases, once those are replaced by their values.
+	// MaxBytes limits the input.
 	MaxBytes = 64 << 20
 	// MaxDepth limits the levels of objects and lists in a document. Large CustomResourceDefinitions have about 50.
 	MaxDepth = 200
+	// MaxAliasBytes limits what all YAML aliases together add to the input, once they are replaced by their values.
+	MaxAliasBytes = 1 << 20
 )
 
 var (
-	errTooDeep  = fmt.Errorf("is nested more than %d levels deep. Pass only etcd's manifests", MaxDepth)
-	errTooLarge = fmt.Errorf("has YAML aliases that expand the input to more than %d MiB. Pass only etcd's manifests", MaxBytes>>20)
+	errTooDeep = fmt.Errorf("is nested more than %d levels deep. Pass only etcd's manifests", MaxDepth)
+	errAliases = fmt.Errorf("has YAML aliases that are too many, or that add more than %d MiB to the input. Pass only etcd's manifests", MaxAliasBytes>>20)
 )
 
 func isTooDeep(value any, levels int) bool {
@@ -37,12 +39,12 @@ func isTooDeep(value any, levels int) bool {
 	return false
 }
 
-// sizeLimit adds up the expanded size of the documents that have aliases.
-type sizeLimit struct{ bytes int }
+// aliasLimit adds up the bytes by which aliases have expanded the documents so far.
+type aliasLimit struct{ addedBytes int64 }
 
-// checkAliases must precede the conversion to JSON, which copies a text for each alias of it. The YAML parser shares
-// those texts, and limits only their number.
-func (s *sizeLimit) checkAliases(text string) error {
+// check must precede the conversion to JSON, which copies a text for each alias of it. The YAML parser shares those
+// texts. It limits only their number, and only within one document.
+func (a *aliasLimit) check(text string) error {
 	if !strings.Contains(text, "&") || !strings.Contains(text, "*") {
 		return nil
 	}
@@ -50,25 +52,26 @@ func (s *sizeLimit) checkAliases(text string) error {
 	if err := goyaml.Unmarshal([]byte(text), &value); err != nil {
 		return invalidYAML(err)
 	}
-	if s.add(value); s.bytes > MaxBytes {
-		return errTooLarge
+	if a.addedBytes += max(0, leastBytes(value)-int64(len(text))); a.addedBytes > MaxAliasBytes {
+		return errAliases
 	}
 	return nil
 }
 
-func (s *sizeLimit) add(value any) {
-	s.bytes = min(s.bytes, MaxBytes) + 1
+// leastBytes is a lower estimate of the size of a value that is written without aliases.
+func leastBytes(value any) int64 {
+	size := int64(1)
 	switch value := value.(type) {
 	case string:
-		s.bytes += len(value)
+		size += int64(len(value))
 	case []any:
 		for _, child := range value {
-			s.add(child)
+			size += leastBytes(child)
 		}
 	case map[any]any:
 		for key, child := range value {
-			s.add(key)
-			s.add(child)
+			size += leastBytes(key) + leastBytes(child)
 		}
 	}
+	return size
 }

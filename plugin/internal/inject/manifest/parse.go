@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"sigs.k8s.io/yaml"
 )
@@ -21,12 +23,12 @@ var (
 func Parse(input string) ([]*Document, error) {
 	var documents []*Document
 	var problems []error
-	var size sizeLimit
+	var aliases aliasLimit
 	for _, text := range separator.Split(strings.TrimPrefix(input, "\ufeff"), -1) {
-		object, err := parseObject(text, &size)
+		object, err := parseObject(text, &aliases)
 		if err != nil {
 			problems = append(problems, fmt.Errorf("%s %w", nextPosition(documents), err))
-			if errors.Is(err, errTooDeep) || errors.Is(err, errTooLarge) {
+			if errors.Is(err, errTooDeep) || errors.Is(err, errAliases) {
 				break
 			}
 			continue
@@ -40,20 +42,27 @@ func Parse(input string) ([]*Document, error) {
 	return documents, errors.Join(problems...)
 }
 
+// nextPosition skips the documents that have only comments, as Helm prints them for an empty template.
 func nextPosition(documents []*Document) string {
-	if len(documents) == 0 {
-		return "the first document"
+	for _, document := range slices.Backward(documents) {
+		if len(document.Object) > 0 {
+			return "the document after " + document.Title()
+		}
 	}
-	return "the document after " + documents[len(documents)-1].Title()
+	return "the first document"
 }
 
 // parseObject returns an error that continues a sentence about the document. It tries JSON first, because the YAML
 // parser rejects some of JSON's escapes.
-func parseObject(text string, size *sizeLimit) (Object, error) {
+func parseObject(text string, aliases *aliasLimit) (Object, error) {
 	var object Object
 	isJSON := json.Unmarshal([]byte(text), &object) == nil
 	if !isJSON {
-		if err := size.checkAliases(text); err != nil {
+		// The YAML parser also reads UTF-16, in which no separator is found. All later documents would be lost.
+		if !utf8.ValidString(text) {
+			return nil, errors.New("is not in UTF-8. Save the manifests in that encoding")
+		}
+		if err := aliases.check(text); err != nil {
 			return nil, err
 		}
 		object = nil
@@ -79,6 +88,9 @@ func invalidYAML(cause error) error {
 	if strings.Contains(cause.Error(), "exceeded max depth") {
 		return errTooDeep
 	}
+	if strings.Contains(cause.Error(), "excessive aliasing") {
+		return errAliases
+	}
 	if line := lineNumber.FindString(cause.Error()); line != "" {
 		return fmt.Errorf("%w (see its %s)", errInvalid, line)
 	}
@@ -99,15 +111,17 @@ func documentsOf(text string, object Object) ([]*Document, error) {
 	if err := Decode(object, &list); err != nil {
 		return nil, err
 	}
-	documents := make([]*Document, len(list.Items))
+	var documents []*Document
 	for i, item := range list.Items {
 		text, err := yaml.Marshal(item)
 		if err != nil {
 			return nil, fmt.Errorf("items[%d] cannot be written as YAML", i)
 		}
-		if documents[i], err = newDocument(strings.TrimSuffix(string(text), "\n"), item); err != nil {
+		found, err := documentsOf(strings.TrimSuffix(string(text), "\n"), item)
+		if err != nil {
 			return nil, err
 		}
+		documents = append(documents, found...)
 	}
 	return documents, nil
 }
