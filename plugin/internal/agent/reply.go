@@ -7,6 +7,8 @@ import (
 	"io"
 	"regexp"
 
+	kubejson "sigs.k8s.io/json"
+
 	"etcd-usher/plugin/internal/cli"
 )
 
@@ -52,11 +54,18 @@ func ParseObjects(output []byte) (objects []json.RawMessage, isComplete bool) {
 	decoder := json.NewDecoder(bytes.NewReader(output))
 	for {
 		var object json.RawMessage
-		if err := decoder.Decode(&object); err != nil || object[0] != '{' {
+		if err := decoder.Decode(&object); err != nil || object[0] != '{' || hasRepeatedKey(object) {
 			return objects, errors.Is(err, io.EOF)
 		}
 		objects = append(objects, object)
 	}
+}
+
+// hasRepeatedKey finds an object that has two values for a field. encoding/json would silently use the last one.
+func hasRepeatedKey(object json.RawMessage) bool {
+	var fields map[string]any
+	repeated, err := kubejson.UnmarshalStrict(object, &fields, kubejson.DisallowDuplicateFields)
+	return err != nil || len(repeated) > 0
 }
 
 func parseReply(output []byte, exitCode int) Reply {

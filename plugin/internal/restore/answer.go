@@ -55,7 +55,7 @@ func (a answer) isComplete() bool { return a.step != "" }
 func parseAnswer(reply agent.RawReply) answer {
 	missing := answer{text: reply.Text}
 	var fields map[string]json.RawMessage
-	if json.Unmarshal(reply.Output, &fields) != nil || wordOf(fields["reason"]) == "" {
+	if !agent.IsObject(reply.Output) || json.Unmarshal(reply.Output, &fields) != nil || wordOf(fields["reason"]) == "" {
 		return missing
 	}
 	// The check of the set record's owner precedes the command, and its result has no step.

@@ -38,6 +38,12 @@ func TestOnlyAWholeResultWithStepAndReasonIsAnAnswer(t *testing.T) {
 	}
 }
 
+func TestAnAnswerWithTwoStepsIsNone(t *testing.T) {
+	if got := parseAnswer(agent.RawReply{Output: []byte(`{"step":"refuse","step":"done","reason":"a"}`)}); got.isComplete() {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestAFieldThatIsNoWordIsAbsent(t *testing.T) {
 	got := parseAnswer(agent.RawReply{Output: []byte(`{"step":"confirm","reason":"x","pod":"a b","plan":null,"snapshot_ok":"no"}`)})
 	if got.step != stepConfirm || got.pod != "" || got.plan != "" || got.isSnapshotOK {
