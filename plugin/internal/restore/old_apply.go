@@ -38,13 +38,11 @@ func (o *oldMethod) apply(ctx context.Context, plan oldPlan) (err error) {
 	return o.awaitNewCluster(ctx, o.facts.oldID())
 }
 
-func (o *oldMethod) replicas() int { return site.Replicas(o.facts.set) }
-
 // stopPods first notes what a later run needs to resume.
 func (o *oldMethod) stopPods(ctx context.Context, digest string) error {
 	annotate := []string{
 		"annotate", "--overwrite", "statefulset", o.site.Set,
-		site.FullSizeAnnotation + "=" + strconv.Itoa(o.replicas()),
+		site.FullSizeAnnotation + "=" + strconv.Itoa(o.facts.fullSize()),
 		restoringAnnotation + "=" + o.facts.oldID(),
 		restoredAnnotation + "=" + o.facts.oldID() + "/" + digest,
 	}
@@ -94,7 +92,7 @@ func (o *oldMethod) startPods(ctx context.Context, location string) error {
 	if err := o.printAndRun(ctx, destructive.PermitRestore(o.site, o.recordName(), o.facts.oldID())); err != nil {
 		return cli.Failf("cannot write the permit to the ConfigMap %s. %s", o.recordName(), o.State())
 	}
-	return o.scale(ctx, o.replicas())
+	return o.scale(ctx, o.facts.fullSize())
 }
 
 // awaitNewCluster compares the cluster IDs, because ready pods may also have restarted the old cluster.
@@ -117,7 +115,7 @@ func (o *oldMethod) awaitNewCluster(ctx context.Context, oldID string) error {
 // readyCluster returns the recorded cluster ID if the awaited pods are ready. It returns nothing after a failed read.
 func (o *oldMethod) readyCluster(ctx context.Context) string {
 	set, err := o.site.StatefulSet(ctx)
-	if err != nil || int(set.Status.ReadyReplicas) < awaitedPods(o.site.Set, o.replicas(), o.gone) {
+	if err != nil || int(set.Status.ReadyReplicas) < awaitedPods(o.site.Set, o.facts.fullSize(), o.gone) {
 		return ""
 	}
 	record, err := readRecord(ctx, o.site, o.recordName())

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"etcd-usher/plugin/internal/cli"
+	"etcd-usher/plugin/internal/site"
 )
 
 func newOldCluster() *cluster {
@@ -185,6 +186,20 @@ func TestAnInterruptedOldRestoreIsOnlyAwaited(t *testing.T) {
 	expectError(t, c.run(t, chosen), cli.Success, "")
 	expectLines(t, "changes", c.changes, sequence[len(sequence)-1])
 	c.expectOutput(t, "Cluster c1 has replaced c0.", 1)
+}
+
+func TestARestoreThatResumesWhileThePodsTerminateKeepsTheirNumber(t *testing.T) {
+	c := newOldCluster()
+	chosen, sequence := localSnapshot(t)
+	remaining := jsonReply(corev1.PodList{Items: podsOf(c.set)[:1]})
+	c.intercept = func(call string) (reply, bool) {
+		return remaining, strings.HasPrefix(call, "get pods") && len(c.changes) == 0
+	}
+	*c.set.Spec.Replicas = 0
+	expectError(t, c.run(t, chosen), cli.Refused, "its number of members is unknown")
+	c.set.Annotations[site.FullSizeAnnotation] = "2"
+	expectError(t, c.run(t, chosen), cli.Success, "")
+	expectLines(t, "changes", c.changes, sequence...)
 }
 
 func TestReadyPodsOfTheOldClusterAreNoSuccess(t *testing.T) {

@@ -38,6 +38,13 @@ func (f oldFacts) firstPod() string {
 	return fmt.Sprintf("%s-%d", f.set.Name, site.FirstOrdinal(f.set))
 }
 
+// fullSize is the number of pods to start again, or 0 if that is unknown. After an interruption, pods may still run
+// although the StatefulSet is scaled to 0, because the policy OrderedReady terminates them one at a time.
+func (f oldFacts) fullSize() int {
+	counts := site.CountsOf(f.set)
+	return cmp.Or(counts.Replicas, counts.FullSize)
+}
+
 // oldID is the cluster that the restore replaces. The record has none while an earlier restore is unfinished.
 func (f oldFacts) oldID() string {
 	return cmp.Or(f.record[clusterIDKey], f.set.Annotations[restoringAnnotation], "0")
@@ -65,6 +72,8 @@ func checkOldFacts(facts oldFacts, gone goneList) error {
 			"To bootstrap it from the snapshot, set restore.from (USHER_RESTORE_FROM)", name)
 	case !agent.IsWord(facts.oldID()):
 		return refuseOldMethod("%q in the set record or the annotation %s is not a cluster ID", facts.oldID(), restoringAnnotation)
+	case facts.fullSize() == 0:
+		return refuseOldMethod("%s is scaled to 0, so its number of members is unknown. Scale it up first", name)
 	case setting != "":
 		return refuseOldMethod("%s, or upgrade etcd-usher", setting)
 	case hasMigratedAway(facts.record):
