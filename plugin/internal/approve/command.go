@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"etcd-usher/plugin/internal/cli"
@@ -101,7 +100,7 @@ func (a *approval) review(ctx context.Context) (permit.Question, error) {
 		return question, cli.Refusef("%s is not waiting for a permit. If it is not ready, see its log: %s",
 			a.pod, a.where.Kubectl.Printed("logs", a.pod, "--all-containers", "--tail=3"))
 	}
-	a.show(question)
+	a.Say(describe(a.pod, question))
 	if question.ConfigMap == "" {
 		return question, cli.Refusef("the set record of %s is not a ConfigMap, so the permit has to be written to the file usher-permit. %s",
 			a.pod, a.State())
@@ -128,16 +127,3 @@ func (a *approval) awaitQuestion(ctx context.Context) permit.Question {
 		}
 	}
 }
-
-func (a *approval) show(question permit.Question) {
-	a.Sayf("%s is waiting for approval: %s", a.pod, oneLine(question.Message))
-	for _, part := range []struct{ label, text string }{{"Logged", question.Time}, {"Seen", question.Seen}, {"Next", question.Next}} {
-		if part.text != "" {
-			a.Sayf("  %s: %s", part.label, oneLine(part.text))
-		}
-	}
-	a.Sayf("Permit: %s", oneLine(question.Permit))
-}
-
-// oneLine keeps the text of a pod from imitating another line of the question.
-func oneLine(text string) string { return strings.ReplaceAll(text, "\n", " ") }

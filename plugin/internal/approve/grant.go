@@ -40,25 +40,20 @@ func (a *approval) grant(ctx context.Context, shown permit.Question) error {
 	return nil
 }
 
-func isSameRequest(shown, current permit.Question) bool {
-	return current.State == permit.Asks && current.Permit == shown.Permit && current.ConfigMap == shown.ConfigMap
-}
-
-// awaitUse needs two proofs: the pod has removed the permit, and it no longer asks. If the step leads to a second
-// question, the first permit has to stay for that one.
+// awaitUse withdraws a permit that the pod has not used within the limit.
 func (a *approval) awaitUse(ctx context.Context, record permit.Record, given string, limit time.Duration) error {
 	a.Progressf("waiting for %s to use the permit", a.pod)
 	isGone := false
 	for since := time.Now(); time.Since(since) < limit; {
 		question := permit.ReadQuestion(ctx, a.Session, a.where, a.pod)
-		if question.State == permit.Asks && question.Permit != given {
-			a.show(question)
-			return cli.Refusef("%s needs another permit. To review it, run: %s", a.pod, a.where.UsherCommand("approve", a.pod))
-		}
 		remains, err := record.Has(ctx, given)
 		isGone = err == nil && !remains
-		if isGone && question.State == permit.AsksNothing {
+		switch useOf(given, question, isGone) {
+		case used:
 			return nil
+		case needsAnother:
+			a.Say(describe(a.pod, question))
+			return cli.Refusef("%s needs another permit. To review it, run: %s", a.pod, a.where.UsherCommand("approve", a.pod))
 		}
 		if err := cli.Pause(ctx, pollEvery); err != nil {
 			return err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -61,14 +60,4 @@ func (r Record) read(ctx context.Context) (permits []string, resourceVersion str
 		return nil, "", err
 	}
 	return splitPermits(record.Data["permit"]), record.ResourceVersion, nil
-}
-
-// splitPermits accepts what an administrator may have typed: commas or lines, and spaces anywhere.
-func splitPermits(text string) []string {
-	text = strings.NewReplacer(" ", "", "\t", "", "\r", "").Replace(text)
-	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == '\n' })
-}
-
-func without(permits []string, permit string) []string {
-	return slices.DeleteFunc(permits, func(each string) bool { return each == permit })
 }
