@@ -1,9 +1,7 @@
 package archives
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"etcd-usher/plugin/internal/agent"
@@ -20,13 +18,11 @@ func (a *archives) delete(ctx context.Context, entered agent.Agent) error {
 		return entered.Failure(reply, a.State())
 	}
 	a.showText(entered.Pod, text)
-	var plan struct {
-		Archives []json.RawMessage `json:"archives"`
-	}
-	if reply.Decode(&plan) != nil || plan.Archives == nil {
+	count, ok := countOf(reply)
+	if !ok {
 		return entered.MissingField("archives")
 	}
-	if !a.DryRun && len(plan.Archives) > 0 {
+	if !a.DryRun && count > 0 {
 		var err error
 		if reply, err = a.confirmAndDelete(ctx, entered, reply); err != nil {
 			return err
@@ -49,7 +45,7 @@ func (a *archives) confirmAndDelete(ctx context.Context, entered agent.Agent, pl
 	if !current.OK {
 		return agent.Reply{}, entered.Failure(current, a.State())
 	}
-	if !bytes.Equal(current.Result, plan.Result) {
+	if !isSamePlan(plan, current) {
 		return agent.Reply{}, cli.Refusef("the archives of %s have changed since they were listed. Run the command again. %s",
 			entered.Pod, a.State())
 	}

@@ -63,10 +63,3 @@ func (a *archives) listPod(ctx context.Context, where site.Site, pod string) (re
 	a.showText(pod, text)
 	return reply, ""
 }
-
-func hasReplacedData(reply agent.Reply) bool {
-	var fields struct {
-		ReplacedBytes uint64 `json:"replaced_bytes"`
-	}
-	return reply.Decode(&fields) == nil && fields.ReplacedBytes > 0
-}

@@ -4,7 +4,6 @@ package removemember
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -95,30 +94,6 @@ func (r *removal) run(ctx context.Context, members []string) (err error) {
 	return nil
 }
 
-func checkOperands(members []string) error {
-	if len(members) == 0 {
-		return cli.Usagef("remove-member needs the name or the ID of a member.")
-	}
-	for _, member := range members {
-		if member == "" || strings.HasPrefix(member, "-") {
-			return cli.Usagef("\"%s\" is not the name or the ID of a member.", member)
-		}
-	}
-	return nil
-}
-
-// plannedIDs reports false unless the result has a list whose items are all safe as arguments of the agent.
-func plannedIDs(plan agent.Reply) ([]string, bool) {
-	var fields struct {
-		Members []string `json:"members"`
-	}
-	isInvalid := func(id string) bool { return !agent.IsWord(id) || strings.HasPrefix(id, "-") }
-	if plan.Decode(&fields) != nil || fields.Members == nil || slices.ContainsFunc(fields.Members, isInvalid) {
-		return nil, false
-	}
-	return fields.Members, true
-}
-
 // remove names the members by ID, because a new member may have taken a name while the user read the plan.
 func (r *removal) remove(ctx context.Context, ids []string) error {
 	where := r.entered.Site
@@ -146,10 +121,4 @@ func (r *removal) call(ctx context.Context, timeout time.Duration, args []string
 			"If the quorum is lost permanently, see `kubectl usher rescue --help`. %s", r.entered.Site.UsherSetCommand("status"), r.State())
 	}
 	return reply, r.entered.Failure(reply, r.State())
-}
-
-// wasTerminated is true if the time limit has killed kubectl, or if SIGTERM has ended the agent.
-func wasTerminated(reply agent.Reply) bool {
-	const bySIGTERM = 128 + 15
-	return reply.ExitCode < 0 || reply.ExitCode == bySIGTERM
 }
