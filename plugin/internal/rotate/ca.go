@@ -2,9 +2,7 @@ package rotate
 
 import (
 	"context"
-	"strings"
 
-	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/command"
 )
 
@@ -34,26 +32,6 @@ func CACommand(env *command.Env) *command.Command {
 		Operand: command.OneOperand("trust|sign|finish"),
 		Run:     r.rotateCA,
 	}
-}
-
-type phase struct {
-	name   string
-	effect string // what the user confirms
-	advice string // what the user has to do before the next phase
-	next   string
-}
-
-func phaseOf(operands []string) (phase, error) {
-	switch name := strings.Join(operands, " "); name {
-	case "trust":
-		return phase{name: name, effect: "The members will also trust a new CA.", next: "sign",
-			advice: "Give every client the new ca.crt, and restart those that read it only once."}, nil
-	case "sign":
-		return phase{name: name, effect: "A client that has not loaded the new ca.crt will be unable to connect.", next: "finish"}, nil
-	case "finish":
-		return phase{name: name, effect: "A client certificate of the old CA will be refused."}, nil
-	}
-	return phase{}, cli.Usagef("rotate-ca takes one phase: trust, sign or finish.")
 }
 
 func (r *rotation) rotateCA(ctx context.Context, operands []string) error {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"time"
 
 	"etcd-usher/plugin/internal/agent"
 	"etcd-usher/plugin/internal/cli"
@@ -23,6 +24,9 @@ examples:
   kubectl usher change-password root -n prod
   kubectl usher change-password shop -n prod
 `
+
+// checkAuthLimit ends the call if the pod's node has failed.
+const checkAuthLimit = 2 * time.Minute
 
 var validUser = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@-]*$`)
 
@@ -64,7 +68,7 @@ func (r *rotation) changeAgentPassword(ctx context.Context, user string) error {
 		return err
 	}
 	// This only spares the restarts. After any other failure, the confirmation by etcd still guards the previous password.
-	if kubectl.ExitCode(entered.Exec(ctx, kubectl.Process{}, "check-auth")) == int(cli.Refused) {
+	if _, err := entered.Query(ctx, checkAuthLimit, "check-auth"); kubectl.ExitCode(err) == int(cli.Refused) {
 		return cli.Refusef("authentication is disabled, so etcd cannot confirm a new password. Enable it first (docs/tls.md). %s", r.State())
 	}
 	if err := r.confirmRestarts(ctx, "Clients that log in as "+user+" will need the new password."); err != nil {

@@ -22,6 +22,26 @@ const (
 	keptSeconds  = 600 // how long Kubernetes keeps a finished Job that the plugin has not deleted
 )
 
+type phase struct {
+	name   string
+	effect string // what the user confirms
+	advice string // what the user has to do before the next phase
+	next   string
+}
+
+func phaseOf(operands []string) (phase, error) {
+	switch name := strings.Join(operands, " "); name {
+	case "trust":
+		return phase{name: name, effect: "The members will also trust a new CA.", next: "sign",
+			advice: "Give every client the new ca.crt, and restart those that read it only once."}, nil
+	case "sign":
+		return phase{name: name, effect: "A client that has not loaded the new ca.crt will be unable to connect.", next: "finish"}, nil
+	case "finish":
+		return phase{name: name, effect: "A client certificate of the old CA will be refused."}, nil
+	}
+	return phase{}, cli.Usagef("rotate-ca takes one phase: trust, sign or finish.")
+}
+
 // jobOf returns one attempt of the CronJob's Job, with more flags. It has no owner, so that the CronJob's controller
 // neither counts nor deletes it.
 func jobOf(cronJob *batchv1.CronJob, name string, flags []string) (*batchv1.Job, error) {
