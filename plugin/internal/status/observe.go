@@ -3,15 +3,12 @@ package status
 import (
 	"bytes"
 	"context"
-	"errors"
 	"slices"
-	"strings"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"etcd-usher/plugin/internal/agent"
-	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/kubectl"
 	"etcd-usher/plugin/internal/names"
 	"etcd-usher/plugin/internal/site"
@@ -31,25 +28,15 @@ func (s *status) observeAll(ctx context.Context, contexts []string) []observatio
 		each.client = s.Kubectl.In(name, s.namespace)
 		reads.Go(func() {
 			pods, err := kubectl.List[corev1.Pod](ctx, each.client.Quiet(), "pods", requestTimeout)
-			each.pods, each.failure = selectPods(pods, s.set), lastLineOf(err)
+			if each.pods = selectPods(pods, s.set); err != nil {
+				each.failure = kubectl.LastErrorLine(err)
+			}
 		})
 		// The status must not depend on the permission to list Services.
 		reads.Go(func() { each.warning, _ = names.StaleWarning(ctx, each.client.Quiet()) })
 	}
 	reads.Wait()
 	return seen
-}
-
-// lastLineOf is empty only for nil. kubectl logs each failed attempt before its conclusion.
-func lastLineOf(err error) string {
-	if err == nil {
-		return ""
-	}
-	text := err.Error()
-	if failed, ok := errors.AsType[*kubectl.Error](err); ok && failed.Stderr != "" {
-		text = failed.Stderr
-	}
-	return cli.Plain(text[strings.LastIndexByte(text, '\n')+1:])
 }
 
 func (s *status) askAgents(ctx context.Context, seen []observation) reports {

@@ -1,0 +1,61 @@
+package explain
+
+import (
+	"strings"
+	"testing"
+
+	"etcd-usher/plugin/internal/cli"
+	fake "etcd-usher/plugin/internal/commandtest"
+)
+
+const fromOwnCopy = "no agent responded, so this is the text of version"
+
+func TestOwnExplanation(t *testing.T) {
+	for word, want := range map[string]string{
+		"etcd-lives":      "leaves the data alone\n  Next: nothing",
+		"101":             "leaves the data alone\n  Next: nothing",
+		"EtcdUnavailable": "docs/monitoring.md#etcdunavailable",
+		"etcd":            "",
+		"10":              "",
+	} {
+		if got, err := ownExplanation(word); err != nil || !strings.HasSuffix(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s gives %q, %v", word, got, err)
+		}
+	}
+}
+
+func TestAnAgentThatKnowsTheNameIsPreferred(t *testing.T) {
+	c := fake.New()
+	c.On("etcd-usher explain", fake.Reply{Code: 2})
+	c.On("etcd-2 -c usher -- etcd-usher explain", fake.Prints("the newer text\n  Next: wait\n"))
+	c.Run(t, Command, "etcd-lives -o json").ExpectResult(`{"ok":true,"name":"etcd-lives","text":"the newer text   Next: wait"}`)
+}
+
+func TestTheOwnCopyIsUsedOnlyIfNoAgentResponds(t *testing.T) {
+	for name, test := range map[string]struct {
+		word, words string
+		reply       fake.Reply
+		code        cli.Code
+		text        string
+	}{
+		"no API server":         {"etcd-lives", "get pods", fake.Unreachable, cli.Success, fromOwnCopy},
+		"no pods":               {"etcd-lives", "get pods", fake.Pods(), cli.Success, fromOwnCopy},
+		"a failed node":         {"etcd-lives", "exec", fake.Reply{Blocks: true}, cli.Success, fromOwnCopy},
+		"lost output":           {"etcd-lives", "explain", fake.Reply{}, cli.Success, fromOwnCopy},
+		"an older agent":        {"etcd-lives", "explain", fake.Reply{Code: 2}, cli.Usage, "does not know"},
+		"two StatefulSets":      {"etcd-lives", "get pods", fake.Pods(fake.Pod("a-0"), fake.Pod("b-0")), cli.Usage, "--set"},
+		"a name without a copy": {"no-such", "get pods", fake.Unreachable, cli.Failed, "connection refused"},
+		"a path":                {"/etc/passwd", "explain", fake.Prints("root"), cli.Usage, "is not the name of a reason"},
+		"an interruption":       {"etcd-lives", "get pods", fake.Reply{Interrupts: true}, cli.Interrupted, cli.NothingChanged},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := fake.New()
+			c.On(test.words, test.reply)
+			done := c.Run(t, Command, test.word)
+			done.Expect(test.code, test.text)
+			if test.code == cli.Success && (!strings.Contains(done.Out, "leaves the data alone") || strings.Contains(done.Err, "refused")) {
+				t.Errorf("the output is %q, and the errors are %q", done.Out, done.Err)
+			}
+		})
+	}
+}

@@ -1,0 +1,79 @@
+package status
+
+import (
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"etcd-usher/plugin/internal/cli"
+	fake "etcd-usher/plugin/internal/commandtest"
+)
+
+func newCluster() *fake.Cluster {
+	c := fake.New()
+	c.On("get services", fake.Forbidden)
+	c.On("-o wide", fake.Prints("the table of kubectl\n"))
+	c.On("status --output=json", fake.Prints(`{"cluster_id":"c1"}`))
+	return c
+}
+
+func TestAContextThatCannotBeReadHasNoNumberOfPods(t *testing.T) {
+	c := newCluster()
+	c.OnCall("get pods", func(call fake.Call) fake.Reply {
+		if call.Context == "west" {
+			return fake.Reply{Err: "retrying\ntimeout\n", Code: 1}
+		}
+		return fake.Pods(fake.Pod("etcd-0"), fake.Pod("etcd-1", fake.Unready))
+	})
+	done := c.Run(t, Command, "--contexts west,east -o json")
+	done.Expect(cli.Success)
+	done.ExpectResult(`{"ok":true,"contexts":[{"name":"west","pods":null,"ready":null,"error":"timeout"},` +
+		`{"name":"east","pods":2,"ready":1,"error":null}],"cluster_id":"c1"}`)
+}
+
+func TestATruncatedReportIsNoReport(t *testing.T) {
+	c := newCluster()
+	c.On("status --output=json", fake.Prints(`{"cluster_id":"c1"`))
+	done := c.Run(t, Command, "-o json")
+	done.Expect(cli.Failed, "no agent responded", "the table of kubectl")
+	done.ExpectResult(`{"ok":false,"contexts":[{"name":"west","pods":3,"ready":3,"error":null}]}`)
+}
+
+func TestEachClusterOfANamespaceIsReportedOnce(t *testing.T) {
+	const contexts = `"contexts":[{"name":"west","pods":2,"ready":2,"error":null}]`
+	waiting := fake.StatefulSet("new")
+	signal := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "signal"}}
+	waiting.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "migration-signal", VolumeSource: corev1.VolumeSource{ConfigMap: signal}}}
+	for name, test := range map[string]struct {
+		status, signal fake.Reply
+		ok, others     string
+	}{
+		"the same cluster":      {fake.Prints(`{"cluster_id":"c1"}`), fake.Absent, "true", ""},
+		"another cluster":       {fake.Prints(`{"cluster_id":"c2"}`), fake.Absent, "true", `{"cluster_id":"c2"}`},
+		"it awaits a migration": {fake.Unreachable, fake.Absent, "true", ""},
+		"it may have started":   {fake.Unreachable, fake.Prints("{}"), "false", ""},
+		"that cannot be read":   {fake.Unreachable, fake.Forbidden, "false", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster()
+			c.On("get pods", fake.Pods(fake.Pod("etcd-0"), fake.Pod("new-0")))
+			c.On("exec new-0", test.status)
+			c.On("get statefulset new", fake.JSON(waiting))
+			c.On("get configmap signal", test.signal)
+			c.Run(t, Command, "-o json").ExpectResult(
+				`{"ok":` + test.ok + "," + contexts + `,"other_clusters":[` + test.others + `],"cluster_id":"c1"}`)
+		})
+	}
+}
+
+func TestAWatchPassesOnTheStreamAndTheExitCode(t *testing.T) {
+	c := newCluster()
+	c.On("status --output=json --watch", fake.Reply{Out: "{}\n{}\n", Code: 4})
+	done := c.Run(t, Command, "--watch -o json")
+	done.Expect(cli.TimedOut)
+	done.ExpectResult("{}\n{}")
+}
+
+func TestTheCredentialsOfOneClusterAreNotSentToAnother(t *testing.T) {
+	(&fake.Cluster{}).Run(t, Command, "--contexts west,east --token=secret").Expect(cli.Usage, "--token would apply to all contexts")
+}
