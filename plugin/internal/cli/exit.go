@@ -46,13 +46,23 @@ func (s *Session) TreatTerminationAsInterrupt() {
 
 // Run runs the command, prints its error and its result, and returns the exit code. A signal cancels the command's
 // context. If the command then returns an error, the message is "interrupted", followed by the State.
+//
+// A write to a pipe whose reader has exited also cancels the context. The command then ends without a message, and
+// with the exit code that a shell reports for SIGPIPE.
 func (s *Session) Run(command func(ctx context.Context) error) Code {
-	ctx, cancel := context.WithCancel(context.Background())
+	// SIGPIPE would end the process before its cleanup. That is common, because Ctrl-C also ends a `tee`.
+	brokenPipes := make(chan os.Signal, 1)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
+
+	ctx, cancel := context.WithCancel(s.readers)
 	defer cancel()
 	stopWatching := watchSignals(cancel)
 	err := command(ctx)
 	if received := stopWatching(); received != nil && err != nil {
 		err = s.interruption(received)
+	} else if s.readers.Err() != nil && err != nil {
+		err = &Error{Code: codeOfSignal(syscall.SIGPIPE)}
 	}
 	s.Progress("")
 	outcome := s.Report(err)
@@ -90,10 +100,12 @@ func (s *Session) interruption(received os.Signal) error {
 	defer s.mutex.Unlock()
 	code := Interrupted
 	if number, ok := received.(syscall.Signal); ok && !s.JSON && !s.treatsTermAsStop {
-		code = Code(128 + int(number))
+		code = codeOfSignal(number)
 	}
 	return &Error{Code: code, Message: Sentences("interrupted.", s.state)}
 }
+
+func codeOfSignal(number syscall.Signal) Code { return Code(128 + int(number)) }
 
 // Report prints the error, if there is one. Run does that for a command, so only the parser calls it.
 func (s *Session) Report(err error) Outcome {

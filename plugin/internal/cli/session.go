@@ -2,10 +2,12 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"sync"
+	"syscall"
 
 	"golang.org/x/term"
 )
@@ -26,6 +28,8 @@ type Session struct {
 
 	streams  Streams
 	progress *ticker
+	// readers ends when standard output or standard error is a pipe whose reader has exited.
+	readers context.Context
 
 	mutex            sync.Mutex
 	state            string
@@ -36,8 +40,10 @@ type Session struct {
 
 // NewSession returns a session in the state NothingChanged.
 func NewSession(streams Streams) *Session {
-	streams.Out, streams.Err = &lockedWriter{to: streams.Out}, &lockedWriter{to: streams.Err}
-	return &Session{streams: streams, state: NothingChanged, progress: newTicker(streams.Err)}
+	readers, onBrokenPipe := context.WithCancel(context.Background())
+	streams.Out = &lockedWriter{to: streams.Out, onBrokenPipe: onBrokenPipe}
+	streams.Err = &lockedWriter{to: streams.Err, onBrokenPipe: onBrokenPipe}
+	return &Session{streams: streams, readers: readers, state: NothingChanged, progress: newTicker(streams.Err)}
 }
 
 // In is standard input.
@@ -62,8 +68,8 @@ func (s *Session) Out() io.Writer {
 // Err is standard error.
 func (s *Session) Err() io.Writer { return s.streams.Err }
 
-// Say prints a line on Out. A reader that has gone away must not stop a procedure halfway, so a failed write is
-// ignored. A command whose product is its output writes to Out, and checks the result.
+// Say prints a line on Out. It ignores a failed write, because Run ends the command if the reader has exited. A command
+// whose product is its output writes to Out, and checks the result.
 func (s *Session) Say(line string) { _, _ = fmt.Fprintln(s.Out(), Plain(line)) }
 
 // Sayf formats a line for Say.
@@ -113,12 +119,17 @@ func (s *Session) SameCommand() string {
 }
 
 type lockedWriter struct {
-	mutex sync.Mutex
-	to    io.Writer
+	mutex        sync.Mutex
+	to           io.Writer
+	onBrokenPipe func()
 }
 
 func (w *lockedWriter) Write(data []byte) (int, error) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	return w.to.Write(data)
+	written, err := w.to.Write(data)
+	if errors.Is(err, syscall.EPIPE) {
+		w.onBrokenPipe()
+	}
+	return written, err
 }

@@ -98,6 +98,23 @@ func terminateSelf(t *testing.T) {
 	}
 }
 
+type brokenPipe struct{}
+
+func (brokenPipe) Write([]byte) (int, error) { return 0, syscall.EPIPE }
+
+func TestABrokenPipeEndsTheCommandAfterItsCleanup(t *testing.T) {
+	var errorText strings.Builder
+	session, hasCleanedUp := NewSession(Streams{Out: brokenPipe{}, Err: &errorText}), false
+	session.AtExit(func(ctx context.Context, _ Outcome) { hasCleanedUp = ctx.Err() == nil })
+	code := session.Run(func(ctx context.Context) error {
+		session.Say("text")
+		return ctx.Err()
+	})
+	if code != 141 || !hasCleanedUp || errorText.Len() > 0 {
+		t.Errorf("exit code %d, cleanup %v, errors %q", code, hasCleanedUp, errorText.String())
+	}
+}
+
 func TestConsentNeedsATerminalOrYes(t *testing.T) {
 	u := newUser(strings.NewReader("y\n"))
 	if err := u.Confirm(t.Context(), "Delete?"); CodeOf(err) != Usage {
