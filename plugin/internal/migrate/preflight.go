@@ -22,6 +22,8 @@ const (
 	// The checks are repeated, because new DNS names take a moment to appear.
 	checkAttempts = 3
 	checkPause    = 3 * time.Second
+	// probeLimit is for a pod of the source on a failed node. A probe that runs takes a few seconds.
+	probeLimit = 2 * time.Minute
 )
 
 // runChecks prints the findings of preflight, and returns nil only if nothing stops the migration.
@@ -124,7 +126,7 @@ func (m *migration) probeFromSource(ctx context.Context, url string, report io.W
 func (m *migration) probeWithAgent(ctx context.Context, pod, url string) (verdict, string) {
 	findings := newText()
 	source := agent.Agent{Site: m.sites.Source, Pod: pod, Container: site.SidecarContainer}
-	reply := m.preflight(ctx, writingTo(source, findings, findings), agent.Request{Args: []string{"--reach=" + url}})
+	reply := m.preflight(ctx, writingTo(source, findings, findings), agent.Request{Args: []string{"--reach=" + url}, Limit: probeLimit})
 	if passedWithoutException(reply) {
 		return passed, ""
 	}
@@ -133,6 +135,8 @@ func (m *migration) probeWithAgent(ctx context.Context, pod, url string) (verdic
 
 // probeWithEtcdctl is for a pod without the agent. Preflight itself sees whether etcdctl has connected.
 func (m *migration) probeWithEtcdctl(ctx context.Context, pod, url string) (verdict, string) {
+	ctx, cancel := context.WithTimeout(ctx, probeLimit)
+	defer cancel()
 	stdout, stderr := newText(), newText()
 	// No etcd serves that port, so only the text of the failure matters.
 	_ = m.sites.Source.Kubectl.Stream(ctx, kubectl.Process{Stdout: stdout, Stderr: stderr},
@@ -149,7 +153,7 @@ func (m *migration) readEtcdFlags(ctx context.Context) (string, error) {
 	var imported []corev1.ConfigMap
 	for _, name := range etcdflags.ConfigMapNames(etcd) {
 		switch found, err := findConfigMap(ctx, m.sites.Target.Kubectl.Quiet(), name); {
-		case isForbidden(err):
+		case kubectl.IsForbidden(err):
 			m.Warnf("not checked: etcd's settings in the target's ConfigMap %s, because you lack the permission to read it.", name)
 		case err != nil:
 			return "", cli.Failf("cannot read the ConfigMap %s of the target: %v. %s", name, err, m.State())

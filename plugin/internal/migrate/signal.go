@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -80,7 +79,7 @@ func withdrawSignal(ctx context.Context, where site.Site) error {
 	name := where.Set + "-may-start"
 	signal, err := findConfigMap(ctx, where.Kubectl.Quiet(), name)
 	switch {
-	case isForbidden(err):
+	case kubectl.IsForbidden(err):
 		return nil
 	case err != nil || signal == nil:
 		return err
@@ -95,11 +94,6 @@ func findConfigMap(ctx context.Context, client kubectl.Client, name string) (*co
 		return nil, nil
 	}
 	return found, err
-}
-
-func isForbidden(err error) bool {
-	run, ok := errors.AsType[*kubectl.Error](err)
-	return ok && strings.Contains(run.Stderr, "Forbidden")
 }
 
 func create(ctx context.Context, client kubectl.Client, object any) error {
