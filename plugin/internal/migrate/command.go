@@ -79,14 +79,11 @@ func (m *migration) run(ctx context.Context, _ []string) error {
 	if m.DryRun {
 		m.Say("Migration plan (dry run; nothing is changed):")
 	}
-	m.losing, m.gaining = site.SourceRole, site.TargetRole
-	if m.options.isRollback {
-		m.losing, m.gaining, m.isPrepared = site.TargetRole, site.SourceRole, true
-	} else if err := m.readSourceCluster(ctx); err != nil {
+	if err := m.begin(ctx); err != nil {
 		return err
 	}
 	m.keepNames(ctx)
-	// This order deletes the helper pod before the last update of the names, which would otherwise publish its address.
+	// With this order, the helper pod is deleted at the exit before the names are updated, which can take long.
 	m.helper = helperpod.NewRunner(m.Session, m.sites.Target)
 	for m.history.status == "" {
 		if err := m.advance(ctx); err != nil {
@@ -108,6 +105,23 @@ func (m *migration) selectSites(ctx context.Context) error {
 		return err
 	}
 	return m.sites.RefuseSameSet()
+}
+
+// begin sets the direction, and reads the first facts.
+func (m *migration) begin(ctx context.Context) error {
+	if m.options.isRollback {
+		m.losing, m.gaining, m.isPrepared = site.TargetRole, site.SourceRole, true
+		return m.readFacts(ctx)
+	}
+	m.losing, m.gaining = site.SourceRole, site.TargetRole
+	pods, err := m.sites.Source.Pods(ctx)
+	if err != nil {
+		return m.cannotListPods(site.SourceRole)
+	}
+	if err := m.readFacts(ctx); err != nil {
+		return err
+	}
+	return m.readSourceCluster(ctx, pods)
 }
 
 // advance observes both sites, asks the agent, and follows its answer: one step, or in a dry run all of them.

@@ -23,15 +23,12 @@ type nameKeeper struct {
 }
 
 // keepNames publishes the members of each site in the other site's DNS, and keeps those names current until the end.
-// A failure does not stop the migration: the names may resolve by other means, and preflight checks that.
+// A failure to publish does not stop the migration: the names may resolve by other means, and preflight checks that.
 func (m *migration) keepNames(ctx context.Context) {
 	if m.sites.SharesContext() || m.DryRun {
 		return
 	}
-	publisher, err := names.NewPublisher(ctx, m.Session, m.sites)
-	if err != nil {
-		return // the first observation reports it
-	}
+	publisher := names.NewPublisher(m.Session, m.sites, m.facts[site.SourceRole].set, m.facts[site.TargetRole].set)
 	m.Progress("publishing the DNS names of the source and the target")
 	if names.IsConflict(publisher.Renew(ctx)) {
 		return

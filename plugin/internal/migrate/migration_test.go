@@ -146,6 +146,19 @@ func TestAFailedReadPreventsTheStep(t *testing.T) {
 	}
 }
 
+// Without the ID, the agent could not notice that the user has named the wrong source.
+func TestOneFailedReadDoesNotSkipTheCheckOfTheSourceCluster(t *testing.T) {
+	f := newCluster(answer(stepScaleLosing, 0), answer(stepDone, 0))
+	f.intercept = func(call string) error {
+		if !strings.HasPrefix(call, "get statefulset old") {
+			return nil
+		}
+		f.intercept = nil
+		return exitWith(1, "connection refused")
+	}
+	f.expect(t, cli.Refused)
+}
+
 func TestAMemberIsRemovedOnlyWhenItsPodCannotRestart(t *testing.T) {
 	for name, test := range map[string]struct {
 		pod     corev1.Pod

@@ -10,13 +10,8 @@ import (
 
 // observe reads both sites, and records their full sizes. Those annotations let a later run resume or roll back.
 func (m *migration) observe(ctx context.Context) (question, error) {
-	m.facts = facts{}
-	for _, role := range []site.Role{m.losing, m.gaining} {
-		read, err := m.readSite(ctx, role)
-		if err != nil {
-			return question{}, cli.Refusef("%v", err) // the released exit code, also for a failed read
-		}
-		m.facts[role] = read
+	if err := m.readFacts(ctx); err != nil {
+		return question{}, err
 	}
 	asked := question{isPrepared: m.isPrepared, clientsMoved: m.clientsMoved, isRollback: m.options.isRollback, isDryRun: m.DryRun}
 	losing, gaining := m.facts[m.losing].counts(), m.facts[m.gaining].counts()
@@ -34,6 +29,18 @@ func (m *migration) observe(ctx context.Context) (question, error) {
 	asked.keptPods = keptPods(m.facts[m.losing], pods)
 	m.bothSitesRun = losing.Replicas > 0 && gaining.Replicas > 0
 	return asked, nil
+}
+
+func (m *migration) readFacts(ctx context.Context) error {
+	m.facts = facts{}
+	for _, role := range []site.Role{m.losing, m.gaining} {
+		read, err := m.readSite(ctx, role)
+		if err != nil {
+			return cli.Refusef("%v", err) // the released exit code, also for a failed read
+		}
+		m.facts[role] = read
+	}
+	return nil
 }
 
 func (m *migration) readSite(ctx context.Context, role site.Role) (siteFacts, error) {

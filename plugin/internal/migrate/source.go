@@ -23,20 +23,12 @@ type sourceCheck struct {
 const sourceClusterFlag = "--source-cluster"
 
 // readSourceCluster also checks a source without a ready pod: it looks like one whose members have all been removed.
-func (m *migration) readSourceCluster(ctx context.Context) error {
-	source := m.sites.Source.Quiet()
-	// If this read fails, the pods can still provide the ID, and the first observation reports a lasting failure.
-	set, err := source.StatefulSet(ctx)
-	if err == nil && site.Replicas(set) == 0 {
+func (m *migration) readSourceCluster(ctx context.Context, pods []corev1.Pod) error {
+	source, set := m.sites.Source.Quiet(), m.facts[site.SourceRole].set
+	if site.Replicas(set) == 0 {
 		return nil
 	}
-	pods, err := m.sites.Source.Pods(ctx)
-	if err != nil {
-		return m.cannotListPods(site.SourceRole)
-	}
-	if set != nil {
-		m.source.clusterID = clusterInRecord(ctx, source, set)
-	}
+	m.source.clusterID = clusterInRecord(ctx, source, set)
 	if pod := representativePod(pods); m.source.clusterID == "" && pod != "" {
 		m.source.clusterID = clusterInPod(ctx, source, pod)
 	}

@@ -132,9 +132,9 @@ func (n *names) run(ctx context.Context, _ []string) (err error) {
 	case printTargetBalancers:
 		return n.printBalancers(n.sites.Target, target, source)
 	case keepPublishing:
-		return n.keep(ctx, publisherOf(n.Session, n.sites, source, target))
+		return n.keep(ctx, NewPublisher(n.Session, n.sites, source, target))
 	}
-	return n.publish(ctx, publisherOf(n.Session, n.sites, source, target))
+	return n.publish(ctx, NewPublisher(n.Session, n.sites, source, target))
 }
 
 func showAll() verbosity { return verbosity{changes: true, conflicts: true, errors: true} }

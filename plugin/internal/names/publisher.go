@@ -49,16 +49,8 @@ type end struct {
 	namespace, service string
 }
 
-// NewPublisher reads both StatefulSets, and prints nothing.
-func NewPublisher(ctx context.Context, session *cli.Session, sites pair.Pair) (*Publisher, error) {
-	source, target, err := readSets(ctx, sites.Quiet())
-	if err != nil {
-		return nil, err
-	}
-	return publisherOf(session, sites, source, target), nil
-}
-
-func publisherOf(session *cli.Session, sites pair.Pair, source, target *appsv1.StatefulSet) *Publisher {
+// NewPublisher takes the StatefulSets of both sites, and makes no call.
+func NewPublisher(session *cli.Session, sites pair.Pair, source, target *appsv1.StatefulSet) *Publisher {
 	// Other users read the command, so it has none of this user's kubectl flags.
 	shared := sites
 	shared.Source.Kubectl.Flags, shared.Target.Kubectl.Flags = nil, nil

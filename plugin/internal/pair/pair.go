@@ -11,9 +11,6 @@ type Pair struct {
 	Source, Target site.Site
 }
 
-// Quiet returns the pair with clients that print no errors.
-func (p Pair) Quiet() Pair { return Pair{Source: p.Source.Quiet(), Target: p.Target.Quiet()} }
-
 // SharesContext is true for a migration within one kubectl context.
 func (p Pair) SharesContext() bool { return p.Source.Kubectl.Context == p.Target.Kubectl.Context }
 

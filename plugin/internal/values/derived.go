@@ -107,7 +107,9 @@ func (d *document) typedSettings() (covered []string) {
 	if d.hasChartJWT() {
 		covered = append(covered, "auth-token")
 	}
-	isForEtcdctl := func(variable corev1.EnvVar) bool { return variable.Name == "ETCDCTL_CACERT" || variable.Name == "ETCDCTL_USER" }
+	isForEtcdctl := func(variable corev1.EnvVar) bool {
+		return variable.Name == "ETCDCTL_CACERT" || variable.Name == "ETCDCTL_USER"
+	}
 	if slices.ContainsFunc(d.etcd.Env, isForEtcdctl) {
 		d.linef("etcdctlEnv: true")
 	}

@@ -43,7 +43,9 @@ func (f *facts) hasUserValues() bool { return f.userValues != nil }
 
 func (f *facts) sharesContext() bool { return f.to.Context == f.from.Context }
 
-func (f *facts) sharesNamespace() bool { return f.sharesContext() && f.to.Namespace == f.from.Namespace }
+func (f *facts) sharesNamespace() bool {
+	return f.sharesContext() && f.to.Namespace == f.from.Namespace
+}
 
 // podName counts from the first pod, whatever its ordinal is.
 func (f *facts) podName(index int) string {
