@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,7 +48,7 @@ func resolve(ctx context.Context, lookUp resolver, host string) ([]string, error
 func lookUpHost(ctx context.Context, host string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookUpLimit)
 	defer cancel()
-	if _, err := exec.LookPath("getent"); err != nil {
+	if !kubectl.IsInstalled("getent") {
 		return net.DefaultResolver.LookupHost(ctx, host)
 	}
 	output, err := kubectl.Process{Program: "getent", Args: []string{"ahosts", host}}.Output(ctx)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"time"
 
 	"etcd-usher/plugin/internal/cli"
@@ -60,7 +59,7 @@ func readFile(path string) (tree, error) {
 
 func findHelm() (program string, err error) {
 	program = cmp.Or(os.Getenv("HELM_BIN"), "helm")
-	if _, err := exec.LookPath(program); err != nil {
+	if !kubectl.IsInstalled(program) {
 		return "", cli.Failf("--values needs helm 3 or 4 on the PATH.")
 	}
 	return program, nil
