@@ -1,5 +1,4 @@
 """`kubectl usher` with a kubectl that loses what passes through it and ends with 0 all the same, as `kubectl exec` does."""
-import functools
 import hashlib
 import re
 import signal
@@ -15,6 +14,7 @@ from bed.process import wait_until
 from bed.releases import programs_of
 
 MEMBERS = "etcd-usher.io/members"
+TEST_ENDS = 1, b"", b"the test ends here\n"
 REWORD = r'''sed -E 's/"message":"[^"]*"/"message":"done 0 - \\"step\\":\\"refuse\\""/g' '''
 
 
@@ -31,11 +31,25 @@ def agent_command(verb, arguments):
     return arguments[arguments.index("--") + 2] if verb == "exec" else None
 
 
+def runs_command(name):
+    return lambda verb, arguments: agent_command(verb, arguments) == name
+
+
 def piped(site, arguments, shell_filter):
     """The reply to `kubectl exec ARGUMENTS` if its output passes through this filter, and its exit code is lost."""
     pod, words = site.kubectl.exec_target(arguments)
     command, env = site.command(pod, *words)
     return streamed(["sh", "-c", f'"$@" | {{ {shell_filter}; cat >/dev/null; }}', "sh", *command], env)
+
+
+def cut_once(site, command, size):
+    site.kubectl.intercept(runs_command(command), lambda _, arguments: piped(site, arguments, f"head -c {size}"), times=1)
+
+
+def end_after_scaling(site, scaled):
+    """Appends each scaling to `scaled`. Once that list has an entry, every other call fails."""
+    site.kubectl.intercept(lambda verb, _: verb == "scale", lambda _, arguments: scaled.append([site.namespace, arguments[-1]]), is_optional=True)
+    site.kubectl.intercept(lambda *_: scaled, TEST_ENDS, is_optional=True)
 
 
 @pytest.fixture
@@ -51,21 +65,17 @@ def person(bed, context):
         west.annotations |= {MEMBERS: members} if members else {}
         east.pods, east.env, east.programs = [target], types.settings, programs
 
-        def intercept(site, verb, arguments):
-            command = agent_command(verb, arguments)
-            if verb == "scale":
-                scaled.append([site.namespace, arguments[-1]])
-            elif scaled:
-                return 1, b"", b"the test ends here\n"
-            elif verb == "exec" and "etcdctl" in arguments:
-                return 1, etcdctl.encode(), b""
-            elif site is east and cut.get(command):
-                return piped(east, arguments, f"head -c {cut[command].pop(0)}")
-            elif command == "move" and rewords:
-                assert "--output=json" in arguments
-                return piped(east, arguments, REWORD)
+        def reword(_, arguments):
+            assert "--output=json" in arguments
+            return piped(east, arguments, REWORD)
         for site in (west, east):
-            site.kubectl.intercept = functools.partial(intercept, site)
+            end_after_scaling(site, scaled)
+        west.kubectl.intercept(lambda verb, arguments: verb == "exec" and "etcdctl" in arguments, (1, etcdctl.encode(), b""), is_optional=not etcdctl)
+        for command, sizes in cut.items():
+            for size in sizes:
+                cut_once(east, command, size)
+        if rewords:
+            east.kubectl.intercept(runs_command("move"), reword)
         return start_move(east, *words).wait().output, scaled
 
     types.settings = {}
@@ -81,11 +91,10 @@ def test_the_last_pod_ends_while_it_is_asked(bed, context):
     east, compared_in = context("east", [last]), []
     east.replicas, east.annotations[MEMBERS], east.agent_container = 0, "3", lambda pod: "usher"
 
-    def end_at_verify(verb, arguments):
-        if agent_command(verb, arguments) == "verify":
-            compared_in.append(arguments[arguments.index("-c") - 1])
-            east.remove("pods", last.name)
-    east.kubectl.intercept = end_at_verify
+    def end_the_pod(_, arguments):
+        compared_in.append(arguments[arguments.index("-c") - 1])
+        east.remove("pods", last.name)
+    east.kubectl.intercept(runs_command("verify"), end_the_pod)
     done = start_move(east, "--back", "--clients=moved", "--snapshot=none").wait()
     assert done.code == 0 and "all voters hold the same keys" in done.output and compared_in == [last.name, TEMPORARY_POD], done.output
 
@@ -134,10 +143,11 @@ def test_an_encrypted_source_leaves_no_plain_snapshot(bed, context, tmp_path):
     west.env = west.template_env = {"USHER_SNAPSHOT_RECIPIENTS": re.search(r"age1\w+", key.read_text())[0]}
     commands = []
 
-    def end_after_the_snapshot(verb, arguments):
-        commands.append(arguments[arguments.index("--") + 2:] if verb == "exec" else [verb])
-        return (1, b"", b"the test ends here\n") if agent_command(verb, arguments) == "shrink" else None
-    west.kubectl.intercept = east.kubectl.intercept = end_after_the_snapshot
+    def record_command(_, arguments):
+        commands.append(arguments[arguments.index("--") + 2:])
+    east.kubectl.intercept(runs_command("shrink"), TEST_ENDS)
+    for site in (west, east):
+        site.kubectl.intercept(lambda verb, _: verb == "exec", record_command)
     refused = start_move(east).wait()
     assert refused.code == 3 and "--snapshot FILE" in refused.output, refused.output
 
@@ -217,7 +227,7 @@ def test_a_failed_node_is_named(bed, context):
     west.annotations[MEMBERS], east.annotations[MEMBERS] = "1", "3"
     east.show(target[0], is_ready=False, node="failed")
     east.show_node("failed", ready="Unknown")
-    east.kubectl.intercept = lambda verb, arguments: verb == "exec" and "etcd-0" in arguments[:2] and streamed(["sleep", "600"], east.kubectl.env)
+    hanging = east.kubectl.intercept(lambda verb, arguments: verb == "exec" and "etcd-0" in arguments[:2], streamed(["sleep", "600"], east.kubectl.env))
     move = start_move(east, "--snapshot=none")
 
     def wait_for_report(count):
@@ -225,7 +235,7 @@ def test_a_failed_node_is_named(bed, context):
     wait_for_report(1)
     east.remove("nodes", "failed")
     wait_for_report(2)
-    east.kubectl.intercept = None
+    hanging.end()
     east.show(target[0], is_ready=False, waiting="PodInitializing")
     wait_for_report(3)
     move.signal(signal.SIGINT)

@@ -22,12 +22,9 @@ def fill_history(pod):
 
 def cut_output(west, command, times):
     """As `kubectl exec` can: it loses the end of the output, and exits with 0."""
-    cuts = [True] * times
-
-    def intercept(verb, arguments):
-        if verb == "exec" and command in arguments and cuts and cuts.pop():
-            return 0, west.kubectl._exec(arguments, b"")[1][:-20], b""
-    west.kubectl.intercept = intercept
+    def reply(_, arguments):
+        return 0, west.kubectl._exec(arguments, b"")[1][:-20], b""
+    west.kubectl.intercept(lambda verb, arguments: verb == "exec" and command in arguments, reply, times)
 
 
 def test_snapshots(bed, install):

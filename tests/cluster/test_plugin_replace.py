@@ -43,11 +43,12 @@ def test_replace_refuses_what_it_could_not_finish(bed, install):
     with untouched(west, pods[0]):
         for reply in (b"\n", b"n\n", b"\x04"):
             assert west.kubectl.answer_prompt(reply, "replace", "etcd-1").code == 1
-        west.kubectl.intercept = lambda verb, _: verb == "delete" and (1, b"", b"Error from server (Forbidden)\n")
+        forbidden = west.kubectl.intercept(lambda verb, _: verb == "delete", (1, b"", b"Error from server (Forbidden)\n"))
         assert refusal(west, "replace", "etcd-1") == (3, None)
-        west.kubectl.intercept = lambda verb, arguments: "--expect-plan" in str(arguments) and (0, b'{"ok":true,"reason":"repl', b"")
+        forbidden.end()
+        truncated = west.kubectl.intercept(lambda _, arguments: "--expect-plan" in str(arguments), (0, b'{"ok":true,"reason":"repl', b""))
         assert refusal(west, "replace", "etcd-1", "--new-volume") == (1, None), "half an answer is no proof of the removal"
-        west.kubectl.intercept = None
+        truncated.end()
         pods[0].env_extra["USHER_REJOIN"] = "never"
         assert refusal(west, "replace", "etcd-1") == (3, "replacement-no-rejoin")
         del pods[0].env_extra["USHER_REJOIN"]
@@ -72,12 +73,10 @@ def test_an_interrupted_replace_resumes_with_the_printed_command(bed, install):
     before = members(pods[0])
 
     def interrupt_at(is_the_moment):
-        def intercept(verb, arguments):
-            if is_the_moment(verb, arguments):
-                west.kubectl.intercept = None
-                west.kubectl.runs[-1].signal(signal.SIGINT)
-                return 1, b"", b""
-        west.kubectl.intercept = intercept
+        def interrupt(*_):
+            west.kubectl.runs[-1].signal(signal.SIGINT)
+            return 1, b"", b""
+        west.kubectl.intercept(is_the_moment, interrupt, times=1)
     interrupt_at(lambda verb, arguments: verb == "delete" and "--dry-run=server" not in arguments)
     first = west.kubectl.usher("replace", "etcd-1", "-y")
     assert first.code == 130 and "was removed" in first.output and pods[1].peer not in members(pods[0])

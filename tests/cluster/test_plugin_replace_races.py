@@ -25,11 +25,7 @@ def is_deletion(verb, arguments):
 
 def once(stateful_set, is_the_moment, action):
     """Runs `action` in place of the first call of kubectl that matches. The call goes ahead unless `action` returns a reply."""
-    def intercept(verb, arguments):
-        if is_the_moment(verb, arguments):
-            stateful_set.kubectl.intercept = None
-            return action(verb, arguments)
-    stateful_set.kubectl.intercept = intercept
+    stateful_set.kubectl.intercept(is_the_moment, action, times=1)
 
 
 def remove_at_once(requests):

@@ -23,7 +23,7 @@ def types(bed, context):
     west, east, south, north = context("west", [running, stopped]), context("east"), context("south", bed.set(1, "south")), context("north")
     west.show(stopped, is_ready=False)
     west.add(WEB)
-    east.kubectl.intercept = lambda *_: (1, b"", b"Unable to connect to the server: dial tcp: i/o timeout\n")
+    east.kubectl.intercept(lambda *_: True, (1, b"", b"Unable to connect to the server: dial tcp: i/o timeout\n"), is_optional=True)
     south.show(south.pods[0], is_ready=False)
     south.add(PUBLISHED_NAMES)
     north.add(WEB)

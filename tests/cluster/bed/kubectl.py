@@ -14,6 +14,7 @@ from pathlib import Path
 import yaml
 
 from . import kubectl_reads
+from .intercepts import Intercepts
 from .kube_api import failure, not_found
 from .kubectl_reads import KubectlError, resource_of, server_error, value_of
 from .kubectl_server import SUCCESS, KubectlServer, streamed
@@ -69,14 +70,16 @@ class Kubectl(KubectlServer):
     allowed_changes  the verbs that may change the StatefulSet, its pods or its record. Any other one fails the test
     forbidden        the kinds of objects that `get` may not read
     upload_limit     the number of bytes after which `exec -i` loses its input, without an error
-    intercept        gets the verb and the arguments of each call first. It may return the reply: (exit code, stdout, stderr), or streamed()
     contexts         the name of another context -> its Kubectl. The current context has the name of the StatefulSet's namespace
+
+    intercept(matches, reply) answers chosen calls instead; intercepts.py describes it.
     """
 
     def __init__(self, stateful_set):
         self.set, self.plugin = stateful_set, PLUGIN
         self.allowed_changes, self.forbidden, self.upload_limit = set(), set(), None
-        self.intercept, self.contexts, self.env = None, {}, {"PATH": f"{stateful_set.folder}:{os.environ['PATH']}"}
+        self.intercepts = Intercepts()
+        self.intercept, self.contexts, self.env = self.intercepts.add, {}, {"PATH": f"{stateful_set.folder}:{os.environ['PATH']}"}
         self.changes, self.answers, self.runs, self.temporary_pod = [], [], [], None
         super().__init__(stateful_set.folder)
 
@@ -85,6 +88,7 @@ class Kubectl(KubectlServer):
             run.signal(signal.SIGKILL)
             run.process.wait()
         super().close()
+        self.intercepts.check()
 
     def start_usher(self, *arguments, stdin=subprocess.DEVNULL):
         return PluginRun(self, arguments, stdin)
@@ -104,7 +108,7 @@ class Kubectl(KubectlServer):
         verbs = {"get": self._get, "logs": self._logs, "delete": self._delete, "patch": self._patch, "scale": self._scale, "annotate": self._annotate,
                  "set": self._set_env, "wait": self._wait, "rollout": self._rollout, "config": self._config,
                  "exec": lambda words: self._exec(words, stdin[:self.upload_limit]), "apply": lambda _: self._apply(stdin)}
-        return (self.intercept and self.intercept(verb, arguments)) or verbs[verb](arguments)
+        return self.intercepts.reply_to(verb, arguments) or verbs[verb](arguments)
 
     # -- reading --
     def _pod(self, name):
