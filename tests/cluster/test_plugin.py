@@ -225,10 +225,12 @@ def test_a_failed_node_is_named(bed, context):
     target[0].kill()
     west, east = context("west", source), context("east", target)
     west.annotations[MEMBERS], east.annotations[MEMBERS] = "1", "3"
-    east.show(target[0], is_ready=False, node="failed")
+    east.show(target[0], node="failed")  # it still looks ready, so the plugin tries it first
     east.show_node("failed", ready="Unknown")
     hanging = east.kubectl.intercept(lambda verb, arguments: verb == "exec" and "etcd-0" in arguments[:2], streamed(["sleep", "600"], east.kubectl.env))
     move = start_move(east, "--snapshot=none")
+    wait_for_output(move, lambda _: hanging.count, "the plugin runs a command in the pod")
+    east.show(target[0], is_ready=False, node="failed")
 
     def wait_for_report(count):
         wait_for_output(move, lambda output: output.count(f"no response from etcd-0 ({failed:x}") >= count, "the plugin explains the wait")
