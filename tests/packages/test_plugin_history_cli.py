@@ -111,7 +111,7 @@ def test_the_text_of_the_agent_needs_a_result_after_it(user, line):
 @pytest.mark.parametrize("rows, code", [(2, 0), (1, 1)])
 def test_a_truncated_list_of_an_older_agent_is_no_success(user_with, rows, code):
     table = "2026-12-31T23:59:00Z  7  1.0 kB  c1  s3://b/p/a\n" * rows
-    user = user_with(OLD_AGENT, ("--list", lambda call: call.arguments[-1] == "--list" and prints(table)))
+    user = user_with(OLD_AGENT, ("--list", lambda call: "--output=json" not in call.arguments and prints(table)))
     assert user.run("snapshot list s3://b/p", answer='{"ok":true,"snapshots":[{},{}]}')[0] == code
 
 
