@@ -8,14 +8,25 @@ import pytest
 from .bed import ROOT
 
 FIRST_RELEASE, FIRST_WITH_REQUESTS = "e1081cf", "cf6b3d6"
+LAST_WITH_SCRIPT = "e6dc4a58"  # 0.3.0, whose kubectl plugin is a bash script
+
+
+def require_commit(commit):
+    """Skips the test in a shallow clone, or without a clone."""
+    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{commit}^{{commit}}"], capture_output=True, timeout=60).returncode != 0:
+        pytest.skip(f"commit {commit} is not in this clone's history")
+
+
+def file_of(commit, path):
+    require_commit(commit)
+    return subprocess.run(["git", "-C", ROOT, "show", f"{commit}:{path}"], capture_output=True, text=True, check=True, timeout=60).stdout
 
 
 def programs_of(commit):
-    """Builds them once, and returns their directory. Skips the test in a shallow clone, or without a clone."""
+    """Builds them once, and returns their directory."""
+    require_commit(commit)
     folder = ROOT / "build/old" / commit
     built = folder / "build/release"
-    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{commit}^{{commit}}"], capture_output=True, timeout=60).returncode != 0:
-        pytest.skip(f"commit {commit} is not in this clone's history")
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder.with_suffix(".lock"), "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
