@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"etcd-usher/plugin/internal/cli"
 )
@@ -86,7 +87,8 @@ func (c *completer) cobraCommand(command *Command) *cobra.Command {
 		if !register(result.Flags(), flag, c.recorder(flag)) {
 			continue
 		}
-		result.Flags().Lookup(flag.Name).Hidden = i >= len(listed)
+		registered := result.Flags().Lookup(flag.Name)
+		registered.Hidden, registered.Value = i >= len(listed), repeatable{registered.Value}
 		// This fails only for a flag that is missing or registered twice.
 		_ = result.RegisterFlagCompletionFunc(flag.Name,
 			func(_ *cobra.Command, _ []string, unfinished string) ([]string, cobra.ShellCompDirective) {
@@ -96,6 +98,12 @@ func (c *completer) cobraCommand(command *Command) *cobra.Command {
 	result.Flags().BoolP("help", "h", false, "print the help")
 	return result
 }
+
+// repeatable makes cobra offer a flag that was typed already. Every flag may be repeated, and some, such as --env, add up.
+type repeatable struct{ pflag.Value }
+
+// Type names one of the types that cobra takes for lists.
+func (repeatable) Type() string { return "stringArray" }
 
 // recorder replaces the flag's own Set, which could reject an unfinished command line.
 func (c *completer) recorder(flag Flag) func(string) error {
