@@ -98,7 +98,7 @@ TEST_OBJECTS := $(call objects_of,$(UNIT_SOURCES) $(WIRE_SOURCES) $(MODEL_SOURCE
 
 .PHONY: help all plugin reference install uninstall deb packages deps tools cluster-tools image demo test check check-extended flaky lint format unit model mutants sim wire fuzz fuzz-explore launcher-test cluster cluster-full fault \
 	lab-tools test-kube test-kube-all test-charts asan ubsan tsan valgrind arm64 coverage bench race clean test-programs unit-programs c-tests print-flags \
-	print-test-flags print-test-programs can-build FORCE
+	print-test-flags print-test-programs plugin-test can-build FORCE
 .DELETE_ON_ERROR:
 .SECONDARY:
 
@@ -364,6 +364,10 @@ unit: $(UNIT_TESTS) ## unit tests
 
 wire: $(WIRE_TESTS) ## parser tests with recorded etcd responses and malformed ones
 	@tests/run-cmocka wire $^
+
+plugin-test: ## unit tests of the kubectl plugin's Go code, with the race detector
+	@tests/tools/deps go
+	@tests/run-go test
 
 c-tests: $(UNIT_TESTS) $(WIRE_TESTS)
 	@tests/run-cmocka $(FLAVOUR) $^

@@ -70,6 +70,7 @@ CHECK = {
         Suite("unit", Kind.QUICK, C_AND_PAGES, "make unit"),
         Suite("wire", Kind.QUICK, C_ONLY, "make wire"),
         Suite("launcher-test", Kind.QUICK, EVERYTHING, "tests/run-pytest tests/launcher"),
+        Suite("plugin", Kind.COMPUTING, EVERYTHING, "make plugin-test"),
         Suite("model", Kind.COMPUTING, C_ONLY, "make model"),
         Suite("asan", Kind.COMPUTING, C_ONLY, "make -j2 asan"),
         Suite("tsan", Kind.COMPUTING, C_ONLY, "make -j2 tsan"),

@@ -109,7 +109,7 @@ def whitespace():
         for number, line in enumerate(data.split(b"\n"), 1):
             if line.endswith((b" ", b"\t", b"\r")):
                 breaches.append(f"{path}:{number}: blank at the end of the line")
-            if b"\t" in line and not path.endswith(("Makefile", "debian/rules", ".mk", ".go", ".tsv", "build-etcd")):
+            if b"\t" in line and not path.endswith(("Makefile", "debian/rules", ".mk", ".go", "go.mod", ".tsv", "build-etcd")):
                 breaches.append(f"{path}:{number}: tab")
         if data and not data.endswith(b"\n"):
             breaches.append(f"{path}: no newline at the end")
