@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,6 +37,9 @@ func (d *Document) Decode(view any) error {
 // absent. Only a wrong shape, such as a text in place of a list, is an error.
 func Decode(value, view any) error { return decode(value, reflect.ValueOf(view).Elem(), "") }
 
+// hugeExponent matches a quantity such as 1e-999999999, which Kubernetes' parser would compute digit by digit.
+var hugeExponent = regexp.MustCompile(`[eE][-+]?[0-9]{4}`)
+
 func decode(value any, target reflect.Value, path string) error {
 	if value == nil {
 		return nil
@@ -45,7 +49,7 @@ func decode(value any, target reflect.Value, path string) error {
 		return nil
 	}
 	if custom, ok := target.Addr().Interface().(json.Unmarshaler); ok { // a quantity, or a port by name or number
-		if text, err := json.Marshal(value); err != nil || custom.UnmarshalJSON(text) != nil {
+		if text, err := json.Marshal(value); err != nil || hugeExponent.Match(text) || custom.UnmarshalJSON(text) != nil {
 			target.SetZero()
 		}
 		return nil

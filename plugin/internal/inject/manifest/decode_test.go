@@ -16,7 +16,10 @@ spec:
     metadata: {labels: {version: 3}}
     spec:
       initContainers: {}
-      volumes: [{name: scratch, emptyDir: {}}, {name: cache, emptyDir: {sizeLimit: "${SIZE}"}}]
+      volumes:
+        - {name: scratch, emptyDir: {}}
+        - {name: cache, emptyDir: {sizeLimit: "${SIZE}"}}
+        - {name: tiny, emptyDir: {sizeLimit: "1e-9999"}}
       containers:
         - null
         - {name: etcd, args: [--port, 2379, true], env: "", unknown: kept}
@@ -32,7 +35,8 @@ spec:
 		"label as a number":        {set.Spec.Template.Metadata.Labels["version"], "3"},
 		"empty object for a list":  {len(pod.InitContainers), 0},
 		"empty source":             {pod.Volumes[0].Has("emptyDir"), true},
-		"placeholder for a size":   {pod.Volumes[1].EmptyDir.SizeLimit == nil || pod.Volumes[1].EmptyDir.SizeLimit.IsZero(), true},
+		"placeholder for a size":   {pod.Volumes[1].EmptyDir.SizeLimit.IsZero(), true},
+		"huge exponent":            {pod.Volumes[2].EmptyDir.SizeLimit.IsZero(), true},
 		"position after null":      {pod.Containers[1].Name, "etcd"},
 		"scalars as arguments":     {pod.Containers[1].Args, []string{"--port", "2379", "true"}},
 		"unknown field":            {pod.Containers[1].Raw["unknown"], "kept"},
