@@ -123,11 +123,12 @@ def test_json_output_is_one_object_also_after_a_failure(user):
 def test_progress_and_ctrl_c(user):
     user.kubectl.on("etcd-usher shrink --output=json", works_for(100))
     process = user.start("defrag -y --token secret --context \"Bob's cluster\"")
+    read_until(process.stdout, "working")
     while not re.fullmatch(r"  defragmenting etcd from etcd-0 \(\d+s\)\n", line := process.stderr.readline()):
         assert line
     os.killpg(process.pid, signal.SIGINT)
-    out, err = process.communicate(timeout=60)
-    assert process.returncode == 130 and "working" in out
+    _, err = process.communicate(timeout=60)
+    assert process.returncode == 130
     assert err.endswith("To finish it: kubectl usher defrag -y --token TOKEN --context 'Bob'\\''s cluster'\n")
 
 
