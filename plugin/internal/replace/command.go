@@ -75,7 +75,10 @@ func (r *replacement) run(ctx context.Context, operands []string) (err error) {
 	if !r.onlyWaits {
 		return r.replace(ctx)
 	}
-	if reply := r.askSilently(ctx); reply.Reason == "replacement-not-wanted" {
+	switch reply := r.askSilently(ctx); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case reply.Reason == "replacement-not-wanted":
 		return r.entered.Failure(reply, "The StatefulSet "+r.target.Set+" has no pod "+r.pod+".")
 	}
 	return r.awaitRejoin(ctx, predecessor{})
