@@ -47,6 +47,16 @@ func TestAValueCannotExtendAPatch(t *testing.T) {
 	}
 }
 
+func TestNamesAreSelectedByTheirLabel(t *testing.T) {
+	for set, selector := range map[string]string{"": NamesLabel, "etcd": NamesLabel + "=etcd"} {
+		for _, call := range []Call{DeleteNames(kubectl.Client{}, set), DeleteNameEndpoints(kubectl.Client{}, set)} {
+			if !strings.Contains(call.String(), " -l "+selector+" ") {
+				t.Errorf("the selector is not %s: %s", selector, call)
+			}
+		}
+	}
+}
+
 func TestRecreateStatefulSet(t *testing.T) {
 	errRefused := errors.New("refused")
 	for name, test := range map[string]struct {
