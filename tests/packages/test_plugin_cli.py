@@ -191,7 +191,7 @@ def test_json_output_of_the_other_migration_commands(user):
     assert result(f"names {sides}")[0] == result(f"names {sides} --remove")[0] == 0
     for line in (f"names {sides} --keep", f"names {sides} --services source", "values --from west"):
         code, answer = result(line)
-        assert code == 2 and "has no JSON output" in answer["message"]
+        assert code == 2 and "has no JSON output" in answer["message"] and "\n" not in answer["message"]
 
 
 def test_words_that_kubectl_users_type(user):

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -14,10 +15,13 @@ import (
 // cleanupLimit is the time that each function of AtExit gets.
 const cleanupLimit = time.Minute
 
+// oneLine prepares a message for the JSON result.
+var oneLine = strings.NewReplacer("\n", " ", "\t", " ")
+
 // Outcome is how a command has ended.
 type Outcome struct {
 	Code    Code
-	Message string // the error that the user has read; empty after a success
+	Message string // the error that the user has read, on one line; empty after a success
 }
 
 // SetResult sets the object that --output=json prints, also if the command then fails. It is a json.RawMessage, or a
@@ -119,6 +123,7 @@ func (s *Session) Report(err error) Outcome {
 	if outcome.Message != "" {
 		s.Warnf("%s", outcome.Message)
 	}
+	outcome.Message = oneLine.Replace(outcome.Message)
 	return outcome
 }
 
