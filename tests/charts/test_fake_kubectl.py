@@ -10,13 +10,11 @@ from contract import namespace_in, simulated_set
 import kubectl_stub
 from bed import jsonpath
 from bed.kubectl import TEMPORARY_POD
-from bed.plugin import SCRIPT
 from bed.process import wait_until
+from bed.releases import LAST_WITH_SCRIPT, file_of
 from chart_values import LAB_IMAGES
 
-SOURCE = SCRIPT.read_text()
-TEMPLATES = {*re.findall(r"'jsonpath=([^']*)'", SOURCE), *re.findall(r"statefulset_field \S+ '([^']*)'", SOURCE)}
-# Templates that the plugin assembles from variables, and cases that the objects of the chart do not have.
+# Templates that the released script assembles from variables, and cases that the objects of the chart do not have.
 MORE_TEMPLATES = [
     '{.spec.template.spec.initContainers[?(@.name=="usher")].env}{.spec.template.spec.containers[?(@.name=="usher")].env}',
     '{range .spec.template.spec.containers[?(@.name=="etcd")].env[*]}{.name}={.value}{"\\n"}{end}',
@@ -67,8 +65,15 @@ def pair(pods, fake_bed):
         yield pair
 
 
-def test_the_templates_of_the_plugin_on_real_objects(api, tmp_path):
-    templates = {*TEMPLATES, *MORE_TEMPLATES} - {"{..namespace}"}
+@pytest.fixture(scope="module")
+def released_script():
+    """Tests run older plugins against the fake kubectl, and those read objects through JSONPath templates."""
+    return file_of(LAST_WITH_SCRIPT, "plugin/kubectl-usher")
+
+
+def test_the_templates_of_older_plugins_on_real_objects(api, released_script, tmp_path):
+    literal = re.findall(r"(?:'jsonpath=|statefulset_field \S+ ')([^']*)'", released_script)
+    templates = {*literal, *MORE_TEMPLATES} - {"{..namespace}"}
     assert len(templates) > 40
     with namespace_in(api) as namespace:
         charts.helm("install", "etcd", charts.CHART, "-n", namespace, "--no-hooks", "--set", "tls.generate=true", kubeconfig=api.kubeconfig).check_returncode()
@@ -85,8 +90,8 @@ def test_the_templates_of_the_plugin_on_real_objects(api, tmp_path):
         assert {template: jsonpath.render(template, item) for template in of_one} == dict(zip(of_one, printed.split("\n--\n"), strict=True))
 
 
-def test_the_templates_of_the_plugin_on_real_lists(pair):
-    templates = sorted(template for template in re.findall(r"'jsonpath=([^']*)'", SOURCE) if ".items" in template and template.count("{range") == 1)
+def test_the_templates_of_older_plugins_on_real_lists(pair, released_script):
+    templates = sorted(template for template in re.findall(r"'jsonpath=([^']*)'", released_script) if ".items" in template and template.count("{range") == 1)
     assert len(templates) > 10
     for selection in (["pods,services,statefulsets"], ["services", "-l", "no-such-label"]):
         found = json.loads(pair.real("get", *selection, "-o", "json").stdout)

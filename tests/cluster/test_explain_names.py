@@ -4,8 +4,11 @@ import subprocess
 from pathlib import Path
 
 from bed.bed import USHER
+from bed.plugin import PLUGIN
 
 ROOT = Path(__file__).resolve().parents[2]
+# The preflight findings that `kubectl usher migrate` reports itself, for a source without the agent.
+PLUGIN_FINDINGS = ("name-unknown", "way-back-not-checked")
 
 
 def text_of(pattern):
@@ -19,10 +22,9 @@ def event_names():
 
 def test_every_printed_name_is_explained(tmp_path):
     reasons = re.findall(r'X\(\d+, \w+,[\s\\]*"([\w-]+)"', text_of("include/usher/reasons/*.h"))
-    plugin_findings = re.findall(r"\bfinding ([a-z-]+) (?:note|warn|stop|\"\$severity)", text_of("plugin/src/*.sh"))
     events = event_names()
-    assert len(reasons) > 300 and len(events) > 35 and plugin_findings
-    unknown = [name for name in [*reasons, *events, *plugin_findings]
+    assert len(reasons) > 300 and len(events) > 35
+    unknown = [name for name in [*reasons, *events, *PLUGIN_FINDINGS]
                if subprocess.run([USHER, "explain", name], cwd=tmp_path, capture_output=True).returncode != 0]
     assert not unknown
 
@@ -37,9 +39,14 @@ def test_each_alert_is_explained_with_the_command_that_begins_its_runbook(tmp_pa
 
 
 def test_the_copy_in_the_plugin_has_the_text_of_the_agent(tmp_path):
-    rows = re.findall(r"^([\w-]+)\|(\d*)\|(.*)\|(.*)$", text_of("plugin/kubectl-usher"), re.M)
+    def output_of(*command):
+        """The PATH has no kubectl, so the plugin cannot ask an agent."""
+        done = subprocess.run(command, cwd=tmp_path, env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=True, timeout=60)
+        return " ".join(done.stdout.split())
+    numbers = re.findall(r"X\((\d+), \w+,", text_of("include/usher/reasons/*.h"))
     alerts = re.findall(r"- alert: (\w+)", text_of("charts/etcd/templates/monitoring.yaml"))
-    assert len(rows) > 300 and set(alerts) <= {row[0] for row in rows}
-    for name, number, message, step in rows:
-        text = " ".join(subprocess.run([USHER, "explain", number or name], cwd=tmp_path, capture_output=True, text=True, check=True).stdout.split())
-        assert text.split(" Next: ")[0].rstrip(".") == message and (step in text or step.startswith("nothing")), name
+    assert len(numbers) > 300 and len(alerts) > 20
+    for word in [*numbers, *alerts]:
+        text = output_of(USHER, "explain", word)
+        message, step = output_of(PLUGIN, "explain", word, "--context=west", "--namespace=prod").split(" Next: ", 1)
+        assert text.split(" Next: ")[0].rstrip(".") == message and (step in text or step.startswith("nothing")), word

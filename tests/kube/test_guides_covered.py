@@ -6,6 +6,7 @@ from pathlib import Path
 
 import guides
 import pytest
+from bed.plugin import PLUGIN
 
 MODULES = sorted(Path(__file__).parents[1].glob("*/test_guide*.py"))
 
@@ -188,16 +189,17 @@ def test_an_unsafe_command_is_found(find, unsafe, safe):
     assert not find(f"{values}```sh\n{safe}\n```\n")
 
 
-@pytest.mark.parametrize("answer, status, printed", [("y", 0, "first\nsecond\n"), ("n", 1, "")])
-def test_the_answer_reaches_each_confirmation_of_the_plugin(tmp_path, answer, status, printed):
-    script = f"""yes='' error_file=''
-        source {guides.ROOT}/plugin/src/output.sh
-        source {guides.ROOT}/plugin/src/progress.sh
-        progress checking
+@pytest.mark.parametrize("answer, is_confirmed", [("y", True), ("n", False)])
+def test_the_answer_reaches_each_confirmation_of_the_plugin(tmp_path, answer, is_confirmed):
+    """`report` asks before it overwrites a file, and only then runs kubectl."""
+    (tmp_path / "kubectl").write_text("#!/bin/sh\necho $REPORT >>confirmed\nexit 1\n")
+    (tmp_path / "kubectl").chmod(0o755)
+    script = f"""touch confirmed first second
         ! read -r -t 0 || echo 'typed ahead'
-        for step in first second; do confirm "Take the $step step?"; echo $step; done"""
+        for name in first second; do PATH=$PWD REPORT=$name {PLUGIN} report $name >&2 || true; done
+        uniq confirmed"""
     done = guides.Walk("docs/restore.md", tmp_path, {}, {}, limit=60).shell(script, answer)
-    assert (done.returncode, done.stdout) == (status, printed) and "Take the first step? [y/N]" in done.stderr
+    assert done.stdout == ("first\nsecond\n" if is_confirmed else "") and "Overwrite second? [y/N]" in done.stderr
 
 
 def test_a_question_that_is_not_recognized_ends_at_the_time_limit():
