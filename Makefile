@@ -9,7 +9,7 @@ PYTEST := $(PYTHON) -m pytest -q -p no:cacheprovider
 V ?= 0
 Q := $(if $(filter 1,$(V)),,@)
 say = $(if $(filter 1,$(V)),,@printf '  %-4s %s\n' $(1) $(2))
-# Go is needed only to build etcd 3.5 to 3.7. When installed from its tarball, it is often not on the PATH.
+# Go is needed only for the kubectl plugin, and to build etcd 3.5 to 3.7. When installed from its tarball, it is often not on the PATH.
 export PATH := $(PATH):/usr/local/go/bin
 export FLAVOUR PYTHON
 MAKEFLAGS += --no-print-directory
@@ -116,6 +116,9 @@ help: ## list the targets
 
 all: $(PROGRAMS) ## build both programs into build/release
 	@:
+
+plugin: ## build the kubectl plugin into build/plugin (needs Go)
+	$(Q)directory=$$(packaging/update-plugin) || exit; [ "$$directory" -ef build/plugin ] || { echo 'build/plugin is not writable' >&2; exit 1; }
 
 # remember TEXT: rewrites the target only if TEXT has changed, so that new flags trigger a rebuild, and a deleted source
 # is dropped from the archive.
@@ -246,12 +249,12 @@ compile_commands.json: $(GENERATED)/etcd_calls.pb-c.h FORCE ## write the compila
 UNITS ?= $(PREFIX)/lib/systemd/system
 ZSH ?= $(PREFIX)/share/zsh/site-functions
 SHARE := $(PREFIX)/share
-PLUGIN := plugin/kubectl-usher
+PLUGIN := build/plugin/kubectl-usher
 # The other names of the plugin are symbolic links to it.
 PLUGIN_LINKS := kubectl-usher-names kubectl-usher-status kubectl-usher-values
 # kubectl looks for one of these for each name.
 COMPLETERS := kubectl_complete-usher $(PLUGIN_LINKS:kubectl-%=kubectl_complete-%)
-PLUGINS := $(PLUGIN) $(addprefix plugin/,$(PLUGIN_LINKS))
+PLUGINS := $(PLUGIN) $(addprefix $(dir $(PLUGIN)),$(PLUGIN_LINKS))
 MANUALS := $(PROGRAMS) $(PLUGINS)
 INSTALLED := $(notdir $(MANUALS)) $(COMPLETERS)
 # Man pages carry the commit date, so that they are reproducible.
@@ -259,14 +262,11 @@ DATED = SOURCE_DATE_EPOCH=$${SOURCE_DATE_EPOCH:-$$(git log -1 --format=%ct 2>/de
 placed = sed 's|/usr/local/bin/|$(PREFIX)/bin/|' manifests/systemd/$(1) | install -D -m 0644 /dev/stdin $(DESTDIR)$(2)/$(1)
 
 ##@ Generated files
-plugin: ## regenerate plugin/kubectl-usher from plugin/src
-	$(Q)plugin/assemble >$(PLUGIN).new && chmod 0755 $(PLUGIN).new && mv $(PLUGIN).new $(PLUGIN)
-
 reference: all $(BUILD)/sample-metrics ## regenerate docs/reference/ and docs/reasons.md from the program
 	$(Q)$(PYTHON) packaging/help/reference $(BUILD)
 
 ##@ Install and package
-install: all ## install programs, units, man pages and completions under $(DESTDIR)$(PREFIX)
+install: all plugin ## install programs, units, man pages and completions under $(DESTDIR)$(PREFIX)
 	$(call say,TO,$(DESTDIR)$(PREFIX))
 	$(Q)install -D -m 0755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS) $(PLUGIN)
 	$(Q)for name in $(PLUGIN_LINKS) $(COMPLETERS); do ln -sf kubectl-usher $(DESTDIR)$(PREFIX)/bin/$$name || exit 1; done
@@ -290,15 +290,15 @@ uninstall: ## remove the installed files; configuration and data are kept
 # --- packaging ---
 PACKED ?= build/packages
 
-deb: all ## build a Debian package in build/packages with debhelper, and check it with lintian
+deb: all plugin ## build a Debian package in build/packages with debhelper, and check it with lintian
 	@tests/tools/deps build package
 	@packaging/deb $(PACKED)
 
-packages: all ## reproducibly build the Debian package, its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), the plugin with its krew manifest, and SHA256SUMS
+packages: all ## reproducibly build the Debian package, its SBOM, both charts (.tgz, and an OCI layout for `skopeo copy`), the plugin for each platform with its krew manifest, and SHA256SUMS
 	@rm -rf $(PACKED)
 	@$(MAKE) deb
 	@for chart in etcd etcd-usher; do $(DATED) packaging/pack-chart charts/$$chart $(PACKED) || exit 1; done
-	@$(DATED) packaging/pack-plugin $(PLUGIN) $(PACKED)
+	@$(DATED) packaging/pack-plugin $(PACKED)
 	@cd $(PACKED) && sha256sum -- * >SHA256SUMS && cat SHA256SUMS
 
 # --- dependencies and tools ---
@@ -348,7 +348,7 @@ check-extended: ## run what `make check` leaves out (hours); PART=soak runs one 
 	@tests/tools/deps build demo test lint static
 	@tests/run check-extended $(PART)
 
-flaky: all ## repeat the changed tests 20 times beside a CPU load; TESTS=FILE::FUNCTION names others (CONTRIBUTING.md)
+flaky: all plugin ## repeat the changed tests 20 times beside a CPU load; TESTS=FILE::FUNCTION names others (CONTRIBUTING.md)
 	@$(PYTHON) -B tests/flaky/run.py --base=$(call quoted,$(BASE)) --runs=$(call quoted,$(RUNS)) --load=$(call quoted,$(LOAD)) \
 		--jobs=$(call quoted,$(JOBS)) -- $(foreach test,$(TESTS),$(call quoted,$(test)))
 
@@ -395,32 +395,32 @@ launcher-test: all ## launcher tests
 	@$(PYTEST) tests/launcher
 
 ##@ Suites on real clusters
-cluster: all ## a sample of the scenarios on real etcd processes
+cluster: all plugin ## a sample of the scenarios on real etcd processes
 	@tests/cluster/run sample
 
-cluster-full: all ## all scenarios on all etcd versions
+cluster-full: all plugin ## all scenarios on all etcd versions
 	@tests/cluster/run full
 
 fault: all ## kill init at a sample of its system calls; USHER_FAULT_ALL=1 at each
 	@$(PYTEST) tests/fault
 
-test-kube: all ## a sample of the scenarios on real Kubernetes (ten minutes)
+test-kube: all plugin ## a sample of the scenarios on real Kubernetes (ten minutes)
 	@tests/tools/deps build test kube
 	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && USHER_SAMPLE=1 tests/run-pytest -n 2 --dist loadfile -m 'not extended' tests/kube
 
-test-kube-all: all ## all scenarios on real Kubernetes (hours); KUBE=FILE selects some
+test-kube-all: all plugin ## all scenarios on real Kubernetes (hours); KUBE=FILE selects some
 	@tests/tools/deps build test kube
 	@tests/kube/can-run
 	@USHER_IMAGE=$$(tests/kube/prepare) && export USHER_IMAGE && tests/run-pytest --durations=20 $(or $(KUBE),tests/kube)
 
-test-charts: all ## test charts and manifests: rendering and validation, as local processes, and against a real API server
+test-charts: all plugin ## test charts and manifests: rendering and validation, as local processes, and against a real API server
 	@tests/tools/deps build demo charts
 	@tests/tools/build-helm >/dev/null
 	@tests/run-pytest $(CHARTS) tests/charts
 
 bench: ## measure the figures of docs/performance.md; BENCH=--only=e,y selects some
 	@tests/tools/deps build demo test static
-	@$(MAKE) all
+	@$(MAKE) all plugin
 	@$(PYTHON) tests/bench/run.py $(BENCH)
 
 RACE = $(PYTHON) -B tests/race/race.py --etcd-io=$(call quoted,$(ETCD_IO)) --etcd-io-program=$(call quoted,$(ETCD_IO_PROGRAM)) \

@@ -5,7 +5,7 @@ ARG GO_IMAGE=golang:1.26-bookworm
 FROM ${GO_IMAGE} AS go
 
 FROM ${BASE}
-# Debian's own Go is too old to build etcd 3.5 to 3.7.
+# Debian's own Go is too old to build the kubectl plugin and etcd 3.5 to 3.7.
 COPY --from=go /usr/local/go /usr/local/go
 ENV PATH=/usr/local/go/bin:$PATH LANG=C.UTF-8
 COPY tests/tools/deps /tmp/deps

@@ -28,9 +28,9 @@ LOW_PRIORITY_LIMIT_S = 4 * 3600  # such a suite gets little CPU beside the scena
 FEWER_WAKEUPS = "echo 4000000 2>/dev/null >/proc/self/timerslack_ns; chrt --batch --pid 0 $$; "
 PROGRAMS = "make -j2 all test-programs"
 TOOLS = {
-    Kind.CLUSTER: "make cluster-tools",
+    Kind.CLUSTER: "make cluster-tools plugin",
     # The image is built once, because a second build would replace its file while the other suite reads it.
-    Kind.PODS: f"tests/tools/deps charts kube && tests/kube/can-run && make tools && tests/kube/prepare >{ledger.FOLDER}/image",
+    Kind.PODS: f"tests/tools/deps charts kube && tests/kube/can-run && make tools plugin && tests/kube/prepare >{ledger.FOLDER}/image",
 }
 
 

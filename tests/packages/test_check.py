@@ -36,7 +36,7 @@ class Checkout:
         shutil.copytree(ROOT / "tests/check", folder / "tests/check")
         for name in ("run", "summary"):
             shutil.copy(ROOT / "tests" / name, folder / "tests")
-        files = {"Makefile": "all test-programs tools cluster-tools:\n\t@:\n", ".gitignore": "build\n", "source": "1", "page.md": "1",
+        files = {"Makefile": "all test-programs tools cluster-tools plugin:\n\t@:\n", ".gitignore": "build\n", "source": "1", "page.md": "1",
                  "CHANGELOG.md": CHANGELOG,
                  "tests/check/suites.py": (ROOT / "tests/check/suites.py").read_text() + TABLE,
                  **dict.fromkeys(("first", "second", "lint", "soak"), PASSES)}

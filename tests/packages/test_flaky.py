@@ -13,7 +13,7 @@ from bed.process import wait_until
 ENVIRONMENT = {"PATH": os.environ["PATH"], "PYTHONDONTWRITEBYTECODE": "1"}
 # The real recipe, with a shell script in place of each C program.
 MAKEFILE = """PYTHON = /usr/bin/python3
-all:
+all plugin:
 \t@:
 build/release/unit/%: tests/unit/%.c
 \tinstall -D $< $@

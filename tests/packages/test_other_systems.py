@@ -69,8 +69,9 @@ def test_macos_is_told_to_use_the_container(macos, target):
     assert done.stdout == "", "no compiler may have started"
 
 
-@pytest.mark.parametrize("target", ["help", "plugin", "image"])
-def test_macos_can_make(macos, target):
+@pytest.mark.parametrize("target", ["help", "image"])
+def test_macos_can_make_without_go(macos, target):
+    macos.script("go", "echo go was called >&2; exit 1")
     macos.link("date", "gzip", "wc")
     macos.script("docker", '[ "$1" != save ] || echo image >"$5"')
     # packaging/image writes build/image.tar next to its own directory, so it must not run through a link.
@@ -80,8 +81,16 @@ def test_macos_can_make(macos, target):
     assert (done.returncode, done.stderr) == (0, "")
 
 
+def test_macos_can_make_the_plugin(macos):
+    macos.link("find", "ln", "touch")
+    macos.script("go", '[ "$1" != build ] || { : >"$4"; chmod +x "$4"; }')
+    done = macos.run("make", "plugin")
+    assert done.returncode == 0 and (macos.checkout / "build/plugin/kubectl_complete-usher").exists(), done.stderr
+
+
 @pytest.mark.parametrize("has_dpkg", [False, True])
 def test_fedora_builds_once_the_libraries_are_installed(fedora, has_dpkg):
+    fedora.script("go", "echo go was called >&2; exit 1")
     if has_dpkg:
         fedora.script("dpkg-query", "exit 1")
         fedora.script("apt-get", "exit 1")

@@ -1,5 +1,5 @@
-/* The function restore_command() of plugin/src/restore.sh: it finds a pod, runs `etcd-usher restore` there, and acts on
- * the fields of the answer. */
+/* A model of plugin/internal/restore: it finds a pod, runs `etcd-usher restore` there, and acts on the fields of the
+ * answer. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
