@@ -23,7 +23,7 @@ release-login: ## log in to the registry as GITHUB_ACTOR, with GH_TOKEN
 
 release-publish: release-check ## push and sign the images and charts, and write the release's files into build/dist
 	@tests/tools/deps build package
-	@$(MAKE) all
+	@$(MAKE) all plugin
 	@COMMIT=$(COMMIT) packaging/release publish
 
 release-github: release-check ## publish the files in build/dist as a GitHub release
@@ -33,13 +33,13 @@ release-site: release-check ## build the documentation site into build/site, for
 	@tests/tools/deps site
 	@packaging/release site
 
-# The tools are built first, because the tests cut off access to the Go module proxy.
-release_tests = tests/tools/deps build test package arm64 site && tests/tools/build-helm >/dev/null && \
-	for tool in actionlint cosign crane; do tests/tools/build-release-tool $$tool >/dev/null || exit 1; done && $(PYTEST)
+# The tools are built first, and the plugin's modules are downloaded, because the tests cut off access to the Go module proxy.
+release_tests = tests/tools/deps build test package arm64 site && go -C plugin mod download && tests/tools/build-helm >/dev/null && \
+	for tool in actionlint cosign crane krew; do tests/tools/build-release-tool $$tool >/dev/null || exit 1; done && $(PYTEST)
 
-test-release: all ## after release-images: publish to a registry on loopback, check the result, and lint the workflows
+test-release: all plugin ## after release-images: publish to a registry on loopback, check the result, and lint the workflows
 	@$(release_tests) --ignore tests/release/test_install.py tests/release
 
-test-release-kube: all ## after release-images: publish to a registry on loopback, and install from it on real Kubernetes
+test-release-kube: all plugin ## after release-images: publish to a registry on loopback, and install from it on real Kubernetes
 	@tests/tools/deps kube
 	@$(release_tests) tests/release/test_install.py

@@ -207,7 +207,7 @@ def test_as_a_post_renderer_of_a_subchart(tmp_path, major):
 
 
 def test_a_released_plugin_knows_its_image(tmp_path):
-    env = {**environment(tmp_path), "RELEASE_IMAGE": "registry.example/usher:9"}
-    charts.output_of(f"{charts.ROOT}/packaging/pack-plugin", str(PLUGIN), str(tmp_path / "release"), env=env)
-    found = charts.objects_in(charts.output_of(str(tmp_path / "release/kubectl-usher"), "inject", input=PLAIN, env=env))
+    released = str(tmp_path / "kubectl-usher")
+    charts.output_of(f"{charts.ROOT}/packaging/compile-plugin", released, "", "registry.example/usher:9")
+    found = charts.objects_in(charts.output_of(released, "inject", input=PLAIN, env=environment(tmp_path)))
     assert containers(found)["usher"]["image"] == "registry.example/usher:9"

@@ -1,7 +1,7 @@
 """docs/plugin.md with a real kubectl, on pods with TLS and authentication. The plugin is installed by one symbolic link, as krew does it."""
 import json
+import shutil
 import ssl
-import subprocess
 import tarfile
 
 import guides
@@ -9,7 +9,7 @@ import pytest
 from bed.plugin import PLUGIN
 from certificates import Authority
 from production import PASSWORD, enable_auth
-from release import ROOT, Release, call, claims, client, encode, read_keys
+from release import Release, call, claims, client, encode, read_keys
 from release_credentials import SECURE, log_in
 from restores import Shell, volume_of
 
@@ -24,7 +24,8 @@ def user_of(release, folder):
     """Has a kuberc that makes `kubectl delete` ask first."""
     shell = Shell(release.lab, release.namespace, folder)
     plugin = folder / "store/kubectl-usher"
-    subprocess.run([ROOT / "packaging/pack-plugin", PLUGIN, plugin.parent], check=True)
+    plugin.parent.mkdir()
+    shutil.copy(PLUGIN, plugin)
     (folder / "bin").mkdir()
     for name in ("kubectl-usher", "kubectl_complete-usher"):
         (folder / "bin" / name).symlink_to(plugin)

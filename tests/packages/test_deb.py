@@ -1,4 +1,5 @@
 """The Debian package: what comes with it agrees with the programs, installing it leaves the machine as it is, and the main job runs from it."""
+import json
 import os
 import re
 import shutil
@@ -73,6 +74,8 @@ def can_install():
 @pytest.mark.one_version
 def test_the_main_job_from_the_installed_programs(bed, tmp_path, monkeypatch):
     output_of("make", "deb", f"PACKED={tmp_path}", cwd=ROOT)
+    sbom, = tmp_path.glob("*.spdx.json")
+    assert {"libcurl4", "musl-dev", "stdlib", "k8s.io/api"} <= {package["name"] for package in json.loads(sbom.read_text())["packages"]}
     installed = tmp_path / "installed"
     installed.mkdir()
     output_of(Path(__file__).with_name("install-purge"), *tmp_path.glob("*.deb"), installed)

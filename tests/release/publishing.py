@@ -14,6 +14,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 IMAGES = ROOT / os.environ.get("RELEASE_IMAGES", "build/images")
 VERSION = re.search(r'USHER_VERSION "(.*)"', (ROOT / "include/usher/version.h").read_text(encoding="utf-8"))[1]
+PLUGIN_PLATFORMS = ("darwin/amd64", "darwin/arm64", "linux/amd64", "linux/arm64", "windows/amd64")
 REPOSITORY = "Example-Owner/Usher-Fork"  # upper case is valid on GitHub, but not in a registry
 
 
@@ -27,6 +28,15 @@ def run(*words, check=True, **options):
 def tool(name):
     words = ["build-helm"] if name == "helm" else ["build-release-tool", name]
     return run(ROOT / "tests/tools" / words[0], *words[1:]).stdout.strip()
+
+
+def plugin_archive(platform):
+    return f"kubectl-usher_v{VERSION}_{platform.replace('/', '_')}.tar.gz"
+
+
+def go_caches():
+    """With these variables, Go downloads and compiles nothing again under another HOME."""
+    return json.loads(run("go", "env", "-json", "GOCACHE", "GOMODCACHE", env={**os.environ, "PATH": f"{os.environ['PATH']}:/usr/local/go/bin"}).stdout)
 
 
 def revision_of(image):
@@ -50,7 +60,7 @@ class Publisher:
         self.env = {
             "PATH": os.environ["PATH"], "HOME": str(folder), "ETCD_USHER_CACHE": str(Path(tool("crane")).parents[2]), "HTTP_PROXY": proxy, "HTTPS_PROXY": proxy,
             "GITHUB_REPOSITORY": REPOSITORY, "GITHUB_REF_NAME": f"v{VERSION}", "RELEASE_REGISTRY": f"127.0.0.1:{self.port}", "RELEASE_IMAGES": str(IMAGES),
-            "RELEASE_KEY": str(folder / "cosign.key"), "COSIGN_PASSWORD": "", "COMMIT": revision_of(IMAGES / "amd64.tar")}
+            "RELEASE_KEY": str(folder / "cosign.key"), "COSIGN_PASSWORD": "", "COMMIT": revision_of(IMAGES / "amd64.tar"), **go_caches()}
         self.run("cosign", "generate-key-pair")
         # Even with a key, `cosign verify` downloads Sigstore's trust root, unless it is given one.
         self.run("cosign", "trusted-root", "create", "--out", "trusted-root.json")

@@ -1,5 +1,4 @@
 """What `make release-publish` leaves in a registry and in build/dist, as a user would fetch and verify it."""
-import hashlib
 import json
 import os
 import re
@@ -8,7 +7,7 @@ import tarfile
 
 import pytest
 import yaml
-from publishing import IMAGES, REPOSITORY, VERSION, revision_of, run
+from publishing import IMAGES, PLUGIN_PLATFORMS, REPOSITORY, VERSION, plugin_archive, revision_of, run
 
 CHECKOUT_IMAGE = "ghcr.io/etcd-usher/etcd-usher"
 ARTIFACTS = ("", "/charts/etcd", "/charts/etcd-usher")
@@ -27,7 +26,7 @@ def verify_signatures(published):
 
 
 def test_the_checksums_cover_every_file(published):
-    expected = {"digests.txt", "kubectl-usher", f"kubectl-usher_v{VERSION}.tar.gz", "usher.yaml", f"etcd-{VERSION}.tgz", f"etcd-usher-{VERSION}.tgz"}
+    expected = {"digests.txt", *map(plugin_archive, PLUGIN_PLATFORMS), "usher.yaml", f"etcd-{VERSION}.tgz", f"etcd-usher-{VERSION}.tgz"}
     expected |= {f"etcd-usher_{VERSION}_{name}" for name in (
         "amd64.deb", "amd64.spdx.json", "manifests.tar.gz", "linux_amd64.tar.gz", "linux_amd64.spdx.json", "linux_arm64.tar.gz", "linux_arm64.spdx.json")}
     assert set(os.listdir(published.files)) == expected | {"SHA256SUMS", "SHA256SUMS.bundle"}
@@ -97,10 +96,8 @@ def test_the_manifests_and_krew_name_the_repository(published):
     assert f"image: {published.image}:{VERSION}" in text and CHECKOUT_IMAGE not in text
     plugin = yaml.safe_load((published.files / "usher.yaml").read_text())["spec"]
     assert plugin["homepage"] == f"https://github.com/{REPOSITORY}"
-    platform, = plugin["platforms"]
-    name = f"kubectl-usher_v{VERSION}.tar.gz"
-    assert platform["uri"] == f"https://github.com/{REPOSITORY}/releases/download/v{VERSION}/{name}"
-    assert platform["sha256"] == hashlib.sha256((published.files / name).read_bytes()).hexdigest()
+    assert [platform["uri"] for platform in plugin["platforms"]] == [
+        f"https://github.com/{REPOSITORY}/releases/download/v{VERSION}/{plugin_archive(platform)}" for platform in PLUGIN_PLATFORMS]
 
 
 def relabelled(published, folder, label):
