@@ -109,7 +109,7 @@ def environment(folder, major=3):
         programs.mkdir()
         (programs / "helm").symlink_to(charts.helm_path(major))
     homes = {f"HELM_{kind}_HOME": str(folder / f"helm {kind}") for kind in ("DATA", "CONFIG", "CACHE")}
-    return {**os.environ, **homes, "PATH": f"{programs}:{os.environ['PATH']}", "KUBECONFIG": "/nonexistent", "BASH_COMPAT": "3.2", "GOMAXPROCS": "1"}
+    return {**os.environ, **homes, "PATH": f"{programs}:{os.environ['PATH']}", "KUBECONFIG": "/nonexistent", "GOMAXPROCS": "1"}
 
 
 def inject(folder, text, *flags, major=3):

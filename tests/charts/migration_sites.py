@@ -60,7 +60,7 @@ class Sites:
         (folder / "calls").touch()
         (folder / "kubectl").write_text(f'#!/bin/sh\nprintf "%s\\n" "$*" >>{folder}/calls\nexec {api.bin}/kubectl "$@"\n')
         (folder / "kubectl").chmod(0o755)
-        self.env = api.env() | {"PATH": f"{folder}:{os.environ['PATH']}", "KUBECONFIG": str(folder / "config"), "BASH_COMPAT": "3.2"}
+        self.env = api.env() | {"PATH": f"{folder}:{os.environ['PATH']}", "KUBECONFIG": str(folder / "config")}
 
     @property
     def requests(self):

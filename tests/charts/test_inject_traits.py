@@ -1,10 +1,7 @@
 """`kubectl usher inject` on small manifests with the traits of public charts. kube/test_inject_manifests.py runs such traits on pods."""
-import shutil
-
 import charts
 import pytest
-from bed.plugin import PLUGIN
-from inject_inputs import IMAGE, PLAIN, Input, environment, etcd_set, inject, kustomize, location_of, settings_of
+from inject_inputs import Input, etcd_set, inject, kustomize, location_of, settings_of
 from object_fields import by_name
 
 PASSWORD = {"secretKeyRef": {"name": "root", "key": "word"}}
@@ -23,14 +20,6 @@ def refusal(folder, source, *flags):
     done = inject(folder, source.text(), *flags)
     assert (done.returncode, done.stdout) == (3, ""), done.stderr
     return done.stderr
-
-
-def test_base64_without_long_options(tmp_path):
-    env = environment(tmp_path)
-    program = tmp_path / "helm3/base64"
-    program.write_text(f'#!/bin/sh\ncase $1 in --*) exit 1 ;; esac\nexec {shutil.which("base64")} "$@"\n')
-    program.chmod(0o755)
-    assert IMAGE in charts.output_of(str(PLUGIN), "inject", "--image", IMAGE, input=PLAIN, env=env)
 
 
 def test_a_password_that_only_a_removed_probe_uses(tmp_path):

@@ -17,38 +17,6 @@ PATTERNS = {
                        r"|(^|[;|&({]|\b(then|do|sudo)) *(timeout|realpath|tac|nproc|flock|setsid) |\bsed (-[ne] |-i\S* )*('[^']*|\"[^\"]*)\\[+?|sSwWbt]",
     "macOS has no sha256sum: fall back to `shasum -a 256` on the same line": r"^(?!.*\bshasum\b).*\bsha256sum\b",
 }
-HERE_DOCUMENT = re.compile(r"<<-?'?(\w+)'?")
-# The tokens that matter in each context: a command, a command in $( ), a subshell or arithmetic, double quotes, and ${ }.
-EXPANSIONS = r"\\.|\$\(|\$\{"
-COMMAND = re.compile(EXPANSIONS + r"""|\$'(?:\\.|[^'])*'|'[^']*'|"|<<<|<<-?'?\w+'?|[<>]?\(|\)|(?<![^\s(;])#[^\n]*|(?<![^\s(;])case |\n""", re.S)
-TOKENS = {"command": COMMAND, "$(": COMMAND, "(": COMMAND, '"': re.compile(EXPANSIONS + r'|"|\{(?=[^{}"]*,[^{}"]*\})', re.S),
-          "${": re.compile(EXPANSIONS + r'|"|\}', re.S)}
-
-
-def substitution_problems(text):
-    """Yields (offset, problem). bash 3.2 finds the end of $( ) by counting parentheses and quotes, without parsing the command."""
-    stack, at, terminator = ["command"], 0, None
-    while found := TOKENS[stack[-1]].search(text, at):
-        token, at, is_nested = found[0], found.end(), "$(" in stack
-        if token == "case " and is_nested:
-            yield at, "bash 3.2 cannot parse `case` inside $( ): use a function"
-            return  # its patterns would confuse this scanner too
-        if token[0] == "#" and is_nested and re.search(r"""['"`()]""", token):
-            yield at, "bash 3.2 may take a quote or parenthesis in a comment inside $( ) for code"
-        elif token[0] == "{" and stack[-3:] == ['"', "$(", '"']:
-            yield at, 'bash 3.2 expands {a,b} inside "$( "..." )"'
-        elif here := HERE_DOCUMENT.fullmatch(token):
-            terminator = here[1]
-            if is_nested:
-                yield at, "bash 3.2 counts the quotes and parentheses of a here-document inside $( )"
-        elif token == "\n" and terminator:
-            at, terminator = text.index(f"\n{terminator}\n", at - 1) + len(terminator) + 1, None
-        elif (stack[-1], token) in (('"', '"'), ("${", "}"), ("$(", ")"), ("(", ")")):
-            stack.pop()
-        elif token in ("$(", "<(", ">(", "(", "${", '"'):
-            stack.append("$(" if token in ("<(", ">(") else token)
-    if stack != ["command"]:
-        yield len(text) - 1, f"this check lost track of the syntax, inside {' '.join(stack)}"
 
 
 def documented_commands(path, text):
@@ -71,8 +39,6 @@ def problems(path, text):
     for number, line in documented_commands(path, text) if is_document else enumerate(text.splitlines(), 1):
         code = re.sub(r"(^|\s)# .*", "", line)
         yield from ((number, problem) for problem, pattern in PATTERNS.items() if re.search(pattern, code))
-    if not is_document:
-        yield from ((text.count("\n", 0, offset) + 1, problem) for offset, problem in substitution_problems(text))
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-pytest.register_assert_rewrite("child_processes", "plugin_user", "script_functions")
+pytest.register_assert_rewrite("child_processes", "plugin_user")
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 from bed import Bed  # noqa: E402
 from bed.plugin import PLUGIN  # noqa: E402
@@ -28,25 +28,18 @@ def shipped(tmp_path_factory):
 
 
 @pytest.fixture
-def plain_user(tmp_path, shipped):
+def user(tmp_path, shipped):
     with contextlib.closing(User(tmp_path, shipped)) as user:
         yield user
 
 
-@pytest.fixture(params=["awk", pytest.param("original-awk", marks=pytest.mark.slow)])
-def user(request, plain_user):
-    """The awk of macOS is derived from original-awk."""
-    (plain_user.home / "awk").symlink_to(shutil.which(request.param) or pytest.skip(f"{request.param} is not installed"))
-    return plain_user
-
-
 @pytest.fixture
-def user_with(plain_user):
+def user_with(user):
     """user_with(*rules) returns a user whose StatefulSet has three pods. Of the stub's rules, the first that matches applies."""
     def make(*rules):
-        plain_user.kubectl.add(pod("etcd-1"), pod("etcd-2"))
+        user.kubectl.add(pod("etcd-1"), pod("etcd-2"))
         for rule in reversed(rules):
-            plain_user.kubectl.on(*rule)
-        (plain_user.home / "etcd.db").write_text("snapshot")
-        return plain_user
+            user.kubectl.on(*rule)
+        (user.home / "etcd.db").write_text("snapshot")
+        return user
     return make

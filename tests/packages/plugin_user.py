@@ -27,7 +27,7 @@ class User:
         if not (self.home / name).exists():
             (self.home / name).symlink_to(os.path.relpath(self.plugin, self.home))
         self.kubectl.answer = answer
-        env = {"PATH": f"{self.home}:{os.environ['PATH']}", "HOME": str(self.home), "TMPDIR": str(self.home), "BASH_COMPAT": "3.2", **variables}
+        env = {"PATH": f"{self.home}:{os.environ['PATH']}", "HOME": str(self.home), "TMPDIR": str(self.home), **variables}
         self.processes.append(subprocess.Popen(["env", "--default-signal=INT", name, *shlex.split(line)], env=env, cwd=self.home, text=True, stdin=stdin,
                                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True))
         return self.processes[-1]

@@ -64,7 +64,7 @@ def test_post_render_removes_the_user_for_openshift(laptop, tmp_path, platform):
 @pytest.mark.parametrize("line, blocked_call", [("status", "list pods"), ("status", "list services"), ("verify", "etcd-usher version"),
                                                 ("migrate --from-set db --to-set etcd", "handover")])
 def test_ctrl_c_ends_a_kubectl_in_the_background(user_with, line, blocked_call):
-    """Under bash 3.2, a background job passes on that it ignores SIGINT."""
+    """This kubectl ignores SIGINT, so the plugin must end it."""
     user = user_with((blocked_call, runs("trap '' INT; echo $$ >>blocked; exec sleep 100")))
     user.kubectl.add(stateful_set("db"))
     process = user.start(line, answer=step("handover"))

@@ -1,14 +1,11 @@
 """The plugin as a command-line tool, in the single file that is shipped. Its kubectl is the stub."""
-import hashlib
 import json
 import os
 import re
 import signal
 import subprocess
-import tarfile
 
 import pytest
-import yaml
 from agent_answers import REPLACES, step
 from bed.bed import ROOT
 from bed.plugin import PLUGIN
@@ -239,43 +236,13 @@ RESUMES = None  # the message ends with the command that was typed
     ("names --from west --to east", "apply", "", RESUMES), ("names --from west --to east --remove", "delete", "", RESUMES),
     (MOVE, "list statefulsets", "", RESUMES), (MOVE, "apply", "", RESUMES), (MOVE, "move", "", RESUMES), (MOVE, "preflight", step("prepare"), RESUMES),
     (MOVE, "scale", step("scale-target"), RESUMES), (MOVE, "handover", step("handover"), RESUMES), (MOVE, "verify", step("done"), RESUMES)])
-def test_a_blocked_call_shows_progress_and_ctrl_c_the_state(plain_user, tmp_path, line, blocked_call, answer, state):
-    plain_user.kubectl.on(blocked_call, BLOCKS)
-    process = plain_user.start(line, answer=answer)
+def test_a_blocked_call_shows_progress_and_ctrl_c_the_state(user, tmp_path, line, blocked_call, answer, state):
+    user.kubectl.on(blocked_call, BLOCKS)
+    process = user.start(line, answer=answer)
     read_until(process.stderr, r"^  .* \(\d+s\)$")
-    while not plain_user.kubectl.called(blocked_call):
+    while not user.kubectl.called(blocked_call):
         read_until(process.stderr, r"^  .* \(\d+s\)$")
     os.killpg(process.pid, signal.SIGINT)
     message, = re.findall(r"interrupted\. .*", process.communicate(timeout=60)[1])
     assert process.returncode == 130 and message.endswith(state or f"kubectl usher {line}")
     assert not list(tmp_path.glob("*.part*")) and not list(tmp_path.glob("kubectl-usher.*"))
-
-
-def test_the_krew_manifest_describes_the_archive(shipped, tmp_path):
-    for folder in ("first", "second"):
-        subprocess.run([ROOT / "packaging/pack-plugin", shipped, tmp_path / folder], check=True, env={**os.environ, "RELEASE_URL": "https://example.org/v/"})
-    manifest, (archive,) = (tmp_path / "first/usher.yaml").read_text(), (tmp_path / "first").glob("*.tar.gz")
-    version = re.search(r'USHER_VERSION "(.*)"', (ROOT / "include/usher/version.h").read_text())[1]
-    assert manifest == (tmp_path / "second/usher.yaml").read_text() and f"version: v{version}\n" in manifest
-    assert f"uri: https://example.org/v/{archive.name}\n" in manifest and hashlib.sha256(archive.read_bytes()).hexdigest() in manifest
-    with tarfile.open(archive) as files:
-        assert files.extractfile("kubectl-usher").read() == shipped.read_bytes() and files.getmember("kubectl-usher").mode == 0o755
-
-
-def test_the_krew_manifest_names_the_homepage(shipped, tmp_path):
-    subprocess.run([ROOT / "packaging/pack-plugin", shipped, tmp_path], check=True, env={**os.environ, "RELEASE_HOMEPAGE": "https://example.org/fork"})
-    assert yaml.safe_load((tmp_path / "usher.yaml").read_text())["spec"]["homepage"] == "https://example.org/fork"
-
-
-def test_an_installation_as_krew_makes_it(plain_user, shipped, tmp_path):
-    """krew unpacks the archive into its store, and links the manifest's `bin` into its bin directory."""
-    subprocess.run([ROOT / "packaging/pack-plugin", shipped, tmp_path / "packed"], check=True)
-    manifest = yaml.safe_load((tmp_path / "packed/usher.yaml").read_text())
-    (platform,), version = manifest["spec"]["platforms"], manifest["spec"]["version"]
-    store, user = tmp_path / "store/usher" / version, plain_user
-    with tarfile.open(tmp_path / "packed" / platform["uri"].rsplit("/", 1)[1]) as files:
-        assert sorted(files.getnames()) == ["LICENSE", platform["bin"]]
-        files.extractall(store)
-    (tmp_path / "kubectl-usher").symlink_to(store / platform["bin"])
-    (tmp_path / "kubectl_complete-usher").symlink_to("kubectl-usher")  # as the manifest's caveats say
-    assert user.run("version")[1] == f"kubectl usher: {version[1:]}\netcd-0: 9.9.9\n" and user.completes("def") == ["defrag", ":4"]

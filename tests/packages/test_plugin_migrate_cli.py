@@ -14,10 +14,10 @@ BETWEEN_CLUSTERS = "migrate --from west --to east -n prod --from-set db --to-set
 
 
 @pytest.fixture
-def migrating_user(plain_user):
+def migrating_user(user):
     """The source db and the target etcd each have three replicas, and one pod."""
-    plain_user.kubectl.add(stateful_set("db"), pod("db-0"))
-    return plain_user
+    user.kubectl.add(stateful_set("db"), pod("db-0"))
+    return user
 
 
 def agent_answers(user, name):

@@ -113,6 +113,6 @@ def test_without_an_api_server_the_archive_has_the_errors(user):
 
 
 @pytest.mark.slow
-def test_a_call_that_blocks_does_not_stop_the_rest(plain_user):
-    code, files = report(plain_user, ("logs", BLOCKS), ("status", prints({"ready": False})))
+def test_a_call_that_blocks_does_not_stop_the_rest(user):
+    code, files = report(user, ("logs", BLOCKS), ("status", prints({"ready": False})))
     assert code == 0 and files["problems.txt"].count("no response within 20 s") == 1 and "pods/etcd-0/status.json" in files

@@ -6,19 +6,19 @@ from kubectl_stub import UNREACHABLE, pod, prints, stateful_set
 
 
 @pytest.fixture
-def user(plain_user):
+def user(user):
     """The StatefulSets etcd and etcd-b have the same cluster, and no pod of `new` has started."""
     waiting, temporary = pod("new-0", is_pending=True), pod("etcd-errand")
     waiting["status"]["initContainerStatuses"] = [{"name": "usher-install", "state": {"waiting": {"reason": "ImagePullBackOff"}}}]
     del temporary["metadata"]["ownerReferences"]
-    kubectl = plain_user.kubectl
+    kubectl = user.kubectl
     kubectl.set_all("pods", pod("cache-0"), pod("etcd-0", is_ready=False), pod("etcd-b-0", is_ready=False), waiting, temporary)
     kubectl.add(*map(stateful_set, ("cache", "etcd-b", "new")))
     kubectl.on("exec cache-0", prints("quorum 1 may fail"))
     kubectl.on("exec etcd-*", prints("quorum LOST"))
     kubectl.on("exec cache-0 * --output=json", prints('{\n"cluster_id": "c1"\n}'))
     kubectl.on("exec etcd-* --output=json", prints('{"cluster_id": "e1"}'))
-    return plain_user
+    return user
 
 
 def test_each_cluster_is_shown_once(user):
