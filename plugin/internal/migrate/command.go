@@ -46,6 +46,7 @@ type migration struct {
 	source          sourceCheck
 
 	facts        facts // the latest observation
+	gainingSize  int   // the members that the gaining site will have
 	bothSitesRun bool  // both StatefulSets may have members
 	isPrepared   bool  // the checks, the snapshot and the defragmentation are complete, or are not needed
 	clientsMoved bool

@@ -55,6 +55,16 @@ func TestTheTargetStartsOnlyAfterTheChecksAndWithoutTheHelperPod(t *testing.T) {
 	}
 }
 
+func TestAWaitingTargetThatIsLargerThanTheSourceKeepsItsSize(t *testing.T) {
+	f := newWaitingCluster(answer(stepRefuse, 0))
+	f.source.Spec.Replicas, f.target.Spec.Replicas = new(int32(2)), new(int32(3))
+	f.expect(t, cli.Refused, "annotate --overwrite statefulset old etcd-usher.io/members=2",
+		"annotate --overwrite statefulset new etcd-usher.io/members=3", "apply -f -")
+	if !strings.Contains(f.questions[0], " source=2:2:agent ") || !strings.Contains(f.questions[0], " target=0:3:agent ") {
+		t.Errorf("got the questions %q", f.questions)
+	}
+}
+
 func TestALostSignalIsReplacedWithoutDeletingAPodThatHasRun(t *testing.T) {
 	f := newCluster(answer(stepSwitchClients, 0))
 	withSignal(f.target)

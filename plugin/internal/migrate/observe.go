@@ -15,7 +15,8 @@ func (m *migration) observe(ctx context.Context) (question, error) {
 	}
 	asked := question{isPrepared: m.isPrepared, clientsMoved: m.clientsMoved, isRollback: m.options.isRollback, isDryRun: m.DryRun}
 	losing, gaining := m.facts[m.losing].counts(), m.facts[m.gaining].counts()
-	asked.losing, asked.gaining = fullSizes(losing, gaining, m.options.memberCount(), m.options.isRollback)
+	wanted := goal{members: m.options.memberCount(), installed: installedSize(m.facts[site.TargetRole].set), isRollback: m.options.isRollback}
+	asked.losing, asked.gaining = fullSizes(losing, gaining, wanted)
 	if err := m.recordFullSize(ctx, m.losing, asked.losing); err != nil {
 		return question{}, err
 	}
@@ -27,7 +28,7 @@ func (m *migration) observe(ctx context.Context) (question, error) {
 		return question{}, cli.Failf("cannot list the pods of the %s; see kubectl's error above", m.losing)
 	}
 	asked.keptPods = keptPods(m.facts[m.losing], pods)
-	m.bothSitesRun = losing.Replicas > 0 && gaining.Replicas > 0
+	m.gainingSize, m.bothSitesRun = asked.gaining.FullSize, losing.Replicas > 0 && gaining.Replicas > 0
 	return asked, nil
 }
 

@@ -14,7 +14,7 @@ const noSnapshot = "none"
 
 // Options holds the flags of a migration, except those that name the two sites.
 type Options struct {
-	Members string // the number of target members; empty is as many as the source has
+	Members string // the number of target members; empty leaves it to fullSizes
 
 	clients       string // "moved" skips the question
 	snapshot      string // a file, or noSnapshot; empty is the default
@@ -27,7 +27,7 @@ type Options struct {
 func (o *Options) Flags(env *command.Env) []command.Flag {
 	return []command.Flag{
 		{Name: "members", Value: "N", Set: command.StoreText(&o.Members),
-			Help: "the number of target members (default: as many as the source has)"},
+			Help: "the number of target members (default: the target's replicas,\nbut at least as many as the source has)"},
 		{Name: "clients", Value: "ask|moved", Set: command.StoreText(&o.clients),
 			Help: "moved: all clients use the target, so do not ask (default: ask)"},
 		{Name: "snapshot", Value: command.File, Set: command.StoreText(&o.snapshot),

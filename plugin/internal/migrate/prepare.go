@@ -22,8 +22,7 @@ func (m *migration) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	members := cmp.Or(m.options.memberCount(), site.Replicas(m.facts[site.SourceRole].set))
-	if warning := smallerRevisionWarning(m.facts[site.TargetRole].set, members); warning != "" {
+	if warning := smallerRevisionWarning(m.facts[site.TargetRole].set, m.gainingSize); warning != "" {
 		m.Warnf("%s", warning)
 	}
 	m.announce("checks: etcd-usher preflight", m.options.preflightFlags())

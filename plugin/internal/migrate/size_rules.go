@@ -28,25 +28,46 @@ func (f siteFacts) counts() site.Counts {
 	return counts
 }
 
+// replicaCountAnnotation is the replicaCount with which charts/etcd was rendered.
+const replicaCountAnnotation = "etcd-usher.io/replica-count"
+
+// installedSize is the number of members that the user has given a target, also while its pods wait for the signal.
+// Such a release keeps its replicaCount when a rollback has scaled it to 0. Any other may never have had that many pods.
+func installedSize(target *appsv1.StatefulSet) int {
+	rendered, isRelease := parseCount(target.Annotations[replicaCountAnnotation])
+	if isRelease && site.SignalName(target) != "" {
+		return max(site.Replicas(target), rendered)
+	}
+	return site.Replicas(target)
+}
+
 // size is a site as the agent is told about it.
 type size struct {
 	site.Counts
 	isNew bool // FullSize is not in the StatefulSet's annotation yet
 }
 
-// fullSizes decides how many members each site has when it is complete. `members` is the value of --members, or 0.
-func fullSizes(losing, gaining site.Counts, members int, isRollback bool) (losingSize, gainingSize size) {
+// goal is what the user has asked for.
+type goal struct {
+	members    int // the value of --members, or 0
+	installed  int // the installedSize of the target
+	isRollback bool
+}
+
+// fullSizes decides how many members each site has when it is complete. Only --members makes a target smaller than it
+// was installed, or smaller than the source.
+func fullSizes(losing, gaining site.Counts, wanted goal) (losingSize, gainingSize size) {
 	if gaining.Replicas == 0 && losing.Replicas > 0 {
 		losing.FullSize = 0 // the migration has not started, so the annotation is from an earlier one
 	}
 	losingSize = rememberedSize(losing)
 	switch {
-	case isRollback:
+	case wanted.isRollback:
 		return losingSize, rememberedSize(gaining)
-	case members > 0:
-		return losingSize, withFullSize(gaining, members)
+	case wanted.members > 0:
+		return losingSize, withFullSize(gaining, wanted.members)
 	}
-	return losingSize, withFullSize(gaining, losingSize.FullSize)
+	return losingSize, withFullSize(gaining, max(losingSize.FullSize, wanted.installed))
 }
 
 // rememberedSize trusts the annotation, unless the StatefulSet was scaled beyond it since.

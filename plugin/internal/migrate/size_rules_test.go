@@ -16,6 +16,7 @@ func TestFullSizes(t *testing.T) {
 	for name, test := range map[string]struct {
 		losing, gaining counts
 		members         int
+		installed       int
 		isRollback      bool
 		want            [2]int  // the full sizes
 		isNew           [2]bool // the annotations to write
@@ -30,14 +31,38 @@ func TestFullSizes(t *testing.T) {
 		"a size of 0 is never recorded":    {gaining: counts{3, 3}},
 		"both sites are stopped":           {losing: counts{0, 3}, gaining: counts{0, 3}, want: [2]int{3, 3}},
 		"a rollback keeps the former size": {losing: counts{5, 5}, gaining: counts{1, 3}, members: 5, isRollback: true, want: [2]int{5, 3}},
+		"a larger target waits":            {losing: counts{2, 0}, installed: 3, want: [2]int{2, 3}, isNew: [2]bool{true, true}},
+		"a larger target runs":             {losing: counts{1, 2}, gaining: counts{3, 3}, installed: 3, want: [2]int{2, 3}},
+		"a smaller target waits":           {losing: counts{5, 0}, installed: 3, want: [2]int{5, 5}, isNew: [2]bool{true, true}},
+		"--members for a larger target":    {losing: counts{2, 0}, members: 1, installed: 3, want: [2]int{2, 1}, isNew: [2]bool{true, true}},
+		"a rollback from a larger target":  {losing: counts{3, 3}, gaining: counts{1, 2}, installed: 3, isRollback: true, want: [2]int{3, 2}},
 		"a rollback without an annotation": {
 			losing: counts{3, 3}, gaining: counts{2, 0}, isRollback: true, want: [2]int{3, 2}, isNew: [2]bool{false, true},
 		},
 	} {
 		losing, gaining := fullSizes(site.Counts{Replicas: test.losing[0], FullSize: test.losing[1]},
-			site.Counts{Replicas: test.gaining[0], FullSize: test.gaining[1]}, test.members, test.isRollback)
+			site.Counts{Replicas: test.gaining[0], FullSize: test.gaining[1]}, goal{test.members, test.installed, test.isRollback})
 		if [2]int{losing.FullSize, gaining.FullSize} != test.want || [2]bool{losing.isNew, gaining.isNew} != test.isNew {
 			t.Errorf("%s: got %#v and %#v", name, losing, gaining)
+		}
+	}
+}
+
+func TestWithWhichSizeATargetWasInstalled(t *testing.T) {
+	for name, test := range map[string]struct {
+		target       *appsv1.StatefulSet
+		replicaCount string
+		want         int
+	}{
+		"it waits for the migration":    {withSignal(newSet("db", 3)), "3", 3},
+		"it was scaled up since":        {withSignal(newSet("db", 5)), "3", 5},
+		"a rollback has scaled it to 0": {withSignal(newSet("db", 0)), "3", 3},
+		"join.deferStart":               {newSet("db", 0), "3", 0},
+		"another chart":                 {newSet("db", 3), "", 3},
+	} {
+		test.target.Annotations[replicaCountAnnotation] = test.replicaCount
+		if got := installedSize(test.target); got != test.want {
+			t.Errorf("%s: got %d, want %d", name, got, test.want)
 		}
 	}
 }
