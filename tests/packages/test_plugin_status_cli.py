@@ -2,7 +2,7 @@
 import json
 
 import pytest
-from kubectl_stub import UNREACHABLE, pod, prints, stateful_set
+from kubectl_stub import UNREACHABLE, fails, pod, prints, stateful_set
 
 
 @pytest.fixture
@@ -50,3 +50,9 @@ def test_explain_works_without_an_agent(user, has_api_server):
         assert code == 0 and text in out and "no agent responded" in err
     code, out, _ = user.run("explain no-such-reason --context west -o json")
     assert code != 0 and json.loads(out)["message"]
+
+
+def test_explain_works_without_a_context(user):
+    user.kubectl.on("config current-context", fails("error: current-context is not set"))
+    code, out, err = user.run("explain data-torn")
+    assert code == 0 and "check the disk" in out and "current-context" not in err

@@ -98,7 +98,11 @@ func (e *explain) explanation(ctx context.Context, name string) (string, error) 
 	return text, nil
 }
 
-func (e *explain) askAgent(ctx context.Context, name string) (string, error) {
+func (e *explain) askAgent(ctx context.Context, name string) (_ string, err error) {
+	// Other commands report a missing context as a usage error. Here it only means that there is no agent to ask.
+	if e.Context, err = e.CurrentContext(ctx); err != nil {
+		return "", cli.Failf("%v. %s", err, otherSources)
+	}
 	target, err := e.selection.Find(ctx)
 	if err != nil {
 		return "", err

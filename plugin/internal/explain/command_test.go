@@ -39,6 +39,8 @@ func TestTheOwnCopyIsUsedOnlyIfNoAgentResponds(t *testing.T) {
 		text        string
 	}{
 		"no API server":         {"etcd-lives", "get pods", fake.Unreachable, cli.Success, fromOwnCopy},
+		"no context":            {"etcd-lives", "config current-context", fake.Reply{Code: 1}, cli.Success, fromOwnCopy},
+		"no context or copy":    {"no-such", "config current-context", fake.Reply{Code: 1}, cli.Failed, "has no current context"},
 		"no pods":               {"etcd-lives", "get pods", fake.Pods(), cli.Success, fromOwnCopy},
 		"a failed node":         {"etcd-lives", "exec", fake.Reply{Blocks: true}, cli.Success, fromOwnCopy},
 		"lost output":           {"etcd-lives", "explain", fake.Reply{}, cli.Success, fromOwnCopy},
