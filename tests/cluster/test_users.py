@@ -218,3 +218,26 @@ def test_a_handwritten_file(bed, secret, encoding):
         save(**fields)
         wait_until(lambda cause=cause: cause in warnings_of(pod), lambda: warnings_of(pod))
         assert allows(pod, "shop:first-password", "put", "/shop/a", "1")
+
+
+def test_the_record_and_a_pass_prove_that_etcd_has_a_new_password(bed, deploy):
+    """`kubectl usher change-password` relies on these facts."""
+    def write(name, generation, password):
+        (bed.folder / "next").write_text(json.dumps({"owner": "ns/west", "generation": generation, "users": {"shop": SHOP | {"password": password}}}))
+        (bed.folder / "next").replace(bed.folder / name)
+
+    def result_of_pass(*flags):
+        return json.loads(west.exec(pod, "apply-users", *flags).stdout)
+
+    (bed.folder / "password").write_text("secret")
+    write("west-users.json", 1, SHOP["password"])
+    write("older.json", 1, SHOP["password"])
+    pod, = bed.set(1, user="root", password_file=bed.folder / "password")
+    west = deploy([pod], env={"USHER_USERS_FILE": str(bed.folder / "west-users.json"), "USHER_ENABLE_AUTH": "true"}).start()
+    wait_until(lambda: '"cluster-id"' in west.record.get("users", ""), "the first pass is complete")
+
+    write("west-users.json", 2, "second-password")
+    wait_until(lambda: json.loads(west.record["users"])["generation"] == 2, "the agent has begun to apply the new file")
+    assert result_of_pass(f"--users-file={bed.folder / 'older.json'}") == {"problem": "users-not-applied"}
+    assert result_of_pass() == {"problem": None}
+    assert call(pod.client, "/v3/auth/authenticate", {"name": "shop", "password": "second-password"}, timeout=60)["token"]

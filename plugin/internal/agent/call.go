@@ -3,8 +3,10 @@ package agent
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -50,6 +52,16 @@ func (a Agent) ShowText(line string) {
 // isExitNotice recognizes the line in which kubectl repeats the exit code.
 func isExitNotice(line string) bool {
 	return strings.HasPrefix(line, "command terminated with exit code")
+}
+
+// LastErrorLine returns the last line that the agent has printed on standard error in a failed Query.
+func LastErrorLine(err error) string {
+	if failed, ok := errors.AsType[*kubectl.Error](err); ok {
+		if lines := slices.DeleteFunc(strings.Split(failed.Stderr, "\n"), isExitNotice); len(lines) > 0 && failed.Stderr != "" {
+			return lines[len(lines)-1]
+		}
+	}
+	return err.Error()
 }
 
 // Call runs a command for its result. Every failure is in the Reply: only Reply.OK proves a success.

@@ -60,7 +60,8 @@ func TestPodsThatAreCurrentAreNotRestarted(t *testing.T) {
 
 func TestNothingIsRotatedWithoutConsent(t *testing.T) {
 	for _, done := range []fake.Outcome{
-		newCluster().Run(t, CACommand, "trust"), newCluster().Run(t, PasswordCommand, "root"), newCluster().Run(t, PasswordCommand, "shop"),
+		newCluster().Run(t, CACommand, "trust"), newCluster().Run(t, PasswordCommand, "root"),
+		newApplicationCluster().Run(t, PasswordCommand, "shop"),
 	} {
 		done.Expect(cli.Usage, "add --yes")
 		done.ExpectChanges()
@@ -159,15 +160,5 @@ func TestThePreviousPasswordStaysUntilEtcdHasConfirmedTheNewOne(t *testing.T) {
 		done := c.Run(t, PasswordCommand, "root --yes")
 		done.Expect(cli.Failed, "the agents keep both")
 		done.ExpectCalls("patch secret", 0)
-	}
-}
-
-func TestThePasswordOfAnApplicationRestartsNoPod(t *testing.T) {
-	done := newCluster().Run(t, PasswordCommand, "shop --yes")
-	done.Expect(cli.Success, "Restart the application")
-	done.ExpectCalls("patch", 0)
-	done.ExpectCalls("annotate pods etcd-0 etcd-1 etcd-2 --overwrite", 1)
-	if job := done.Called(createJob)[0].Input; !strings.Contains(job, `"--rotate-user=shop"`) {
-		t.Errorf("the Job is %s", job)
 	}
 }

@@ -25,7 +25,7 @@ func (r *rotation) runJob(ctx context.Context, flags ...string) (jobResult, erro
 	if err := r.createJob(ctx, name, flags); err != nil {
 		return jobResult{}, err
 	}
-	exitCode, err := r.awaitJob(ctx, name)
+	ended, err := r.awaitJob(ctx, name)
 	if err != nil {
 		return jobResult{}, err
 	}
@@ -34,9 +34,10 @@ func (r *rotation) runJob(ctx context.Context, flags ...string) (jobResult, erro
 		return jobResult{}, cli.Failf("cannot read the log of the Job %s. %s", name, r.State())
 	}
 	done, text := parseLog(name, cli.Plain(string(log)))
+	done.startedAt = ended.StartedAt.Time
 	_, _ = io.WriteString(r.Err(), text)
 	_ = destructive.DeleteJob(r.target.Kubectl, name).Run(ctx) // otherwise Kubernetes deletes it after keptSeconds
-	switch cli.Code(exitCode) {
+	switch cli.Code(ended.ExitCode) {
 	case cli.Success:
 		return done, ctx.Err()
 	case cli.Usage:
@@ -68,17 +69,17 @@ func (r *rotation) createJob(ctx context.Context, name string, flags []string) e
 }
 
 // awaitJob keeps waiting after a failed read, whose cause kubectl prints.
-func (r *rotation) awaitJob(ctx context.Context, name string) (exitCode int, err error) {
+func (r *rotation) awaitJob(ctx context.Context, name string) (ended corev1.ContainerStateTerminated, err error) {
 	for since := time.Now(); time.Since(since) < jobLimit; {
 		if err := cli.Pause(ctx, pollEvery); err != nil {
-			return 0, err
+			return ended, err
 		}
 		pods, err := kubectl.List[corev1.Pod](ctx, r.target.Kubectl, "pods", "-l", "job-name="+name)
-		if exitCode, hasExited := exitCodeOf(pods); err == nil && hasExited {
-			return exitCode, nil
+		if found, hasExited := terminationOf(pods); err == nil && hasExited {
+			return found, nil
 		}
 	}
-	return 0, cli.Exitf(cli.TimedOut, "the Job %s has not finished. See %s. %s",
+	return ended, cli.Exitf(cli.TimedOut, "the Job %s has not finished. See %s. %s",
 		name, r.target.Kubectl.Printed("describe", "job", name), r.State())
 }
 

@@ -2,9 +2,7 @@ package rotate
 
 import (
 	"context"
-	"fmt"
 	"regexp"
-	"slices"
 	"time"
 
 	"etcd-usher/plugin/internal/agent"
@@ -18,7 +16,8 @@ import (
 const passwordHelp = `usage: kubectl usher change-password USER [-n NAMESPACE] [FLAGS]
 
 Replaces a password that the chart has generated, in its Secret and in etcd. USER is root, or one
-of auth.users. For root, the pods restart one at a time. Repeat the command to resume it.
+of auth.users. For root, the pods restart one at a time. Waits until etcd has the new password.
+Repeat the command to resume it.
 
 examples:
   kubectl usher change-password root -n prod
@@ -58,7 +57,7 @@ func (r *rotation) changePassword(ctx context.Context, operands []string) error 
 	if operands[0] == site.AgentVariable(set, "USHER_USER") {
 		return r.changeAgentPassword(ctx, operands[0])
 	}
-	return r.changeApplicationPassword(ctx, operands[0])
+	return r.changeApplicationPassword(ctx, operands[0], site.RecordName(set))
 }
 
 // changeAgentPassword gives the agents both passwords before etcd gets the new one.
@@ -107,26 +106,5 @@ func (r *rotation) switchPassword(ctx context.Context, done jobResult) error {
 	}
 	r.Sayf("The new password is in the Secret %s.", done.secret)
 	r.SetResult(reply.Result)
-	return nil
-}
-
-func (r *rotation) changeApplicationPassword(ctx context.Context, user string) error {
-	r.Sayf("Clients that log in as %s will fail until they restart with the new password.", user)
-	if err := r.Confirm(ctx, fmt.Sprintf("Change that password for %s in %s?", r.target.Set, r.target.Place())); err != nil {
-		return err
-	}
-	r.SetStatef("The password may have changed. To be sure of it: %s", r.SameCommand())
-	done, err := r.runJob(ctx, "--rotate-user="+user)
-	if err != nil {
-		return err
-	}
-	// A changed pod makes the kubelet deliver its Secrets at once.
-	args := slices.Concat([]string{"annotate", "pods"}, r.target.AgentPods, []string{"--overwrite", "etcd-usher.io/users-changed=" + done.job})
-	if _, err := r.target.Kubectl.Run(ctx, args...); ctx.Err() != nil {
-		return ctx.Err()
-	} else if err != nil {
-		r.Warnf("the agents may get the new password only after a minute or two.")
-	}
-	r.Say("The agents now give etcd the new password. Restart the application.")
 	return nil
 }

@@ -64,26 +64,27 @@ func jobOf(cronJob *batchv1.CronJob, name string, flags []string) (*batchv1.Job,
 	}, nil
 }
 
-// exitCodeOf ignores other containers, such as the sidecar of a service mesh. If the agent has run in several pods,
+// terminationOf ignores other containers, such as the sidecar of a service mesh. If the agent has run in several pods,
 // that is a failure, because the log of the Job is that of only one of them.
-func exitCodeOf(pods []corev1.Pod) (exitCode int, hasExited bool) {
+func terminationOf(pods []corev1.Pod) (ended corev1.ContainerStateTerminated, hasExited bool) {
 	for _, pod := range pods {
 		for _, status := range pod.Status.ContainerStatuses {
 			if status.Name != jobContainer || status.State.Terminated == nil {
 				continue
 			}
 			if hasExited {
-				return int(cli.Failed), true
+				return corev1.ContainerStateTerminated{ExitCode: int32(cli.Failed)}, true
 			}
-			exitCode, hasExited = int(status.State.Terminated.ExitCode), true
+			ended, hasExited = *status.State.Terminated, true
 		}
 	}
-	return exitCode, hasExited
+	return ended, hasExited
 }
 
 // jobResult is the JSON result of `etcd-usher secrets`. A field is zero if the result lacks it, or has an invalid one.
 type jobResult struct {
 	job            string
+	startedAt      time.Time // by the clock of its node
 	object         json.RawMessage
 	secret         string
 	version        string // the resource version of the Secret
@@ -122,4 +123,52 @@ func wordOrNothing(text string) string {
 		return ""
 	}
 	return text
+}
+
+// generationIn returns the generation of the newest users file that an agent has begun to apply, or 0. The agents
+// ignore and then overwrite an invalid value.
+func generationIn(record map[string]string) int64 {
+	var users struct {
+		Generation int64 `json:"generation"`
+	}
+	if json.Unmarshal([]byte(record["users"]), &users) != nil {
+		return 0
+	}
+	return users.Generation
+}
+
+// firstNewGeneration is the lowest generation that the users file of a Job can have. A generation is at least the time
+// at which its file was written, in seconds. That excludes an earlier file which is still on its way to the pods.
+func firstNewGeneration(recorded int64, jobStartedAt time.Time) int64 {
+	return max(recorded+1, jobStartedAt.Unix())
+}
+
+// passOutcome is what one run of `etcd-usher apply-users` proves about the listed users.
+type passOutcome int
+
+const (
+	passIncomplete passOutcome = iota // another attempt can succeed
+	passApplied
+	passRefused // at least one of them was left as it is
+)
+
+func passOutcomeOf(output []byte) passOutcome {
+	var result map[string]*string
+	if !agent.IsObject(output) || json.Unmarshal(output, &result) != nil {
+		return passIncomplete
+	}
+	problem, hasField := result["problem"]
+	if !hasField {
+		return passIncomplete
+	}
+	if problem == nil {
+		return passApplied
+	}
+	switch *problem {
+	case "users-not-applied":
+		return passIncomplete
+	case "user-not-listed", "user-prefix-wildcard": // the agent reports these only if it has applied all listed users
+		return passApplied
+	}
+	return passRefused
 }

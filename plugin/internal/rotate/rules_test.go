@@ -53,11 +53,11 @@ func exited(container string, exitCode int32) corev1.Pod {
 	return corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: container, State: state}}}}
 }
 
-func TestExitCodeOf(t *testing.T) {
+func TestTerminationOf(t *testing.T) {
 	running := corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: jobContainer}}}}
 	for name, test := range map[string]struct {
 		pods      []corev1.Pod
-		exitCode  int
+		exitCode  int32
 		hasExited bool
 	}{
 		"no pod":            {nil, 0, false},
@@ -67,8 +67,8 @@ func TestExitCodeOf(t *testing.T) {
 		"a refusal":         {[]corev1.Pod{exited(jobContainer, 3)}, 3, true},
 		"two runs":          {[]corev1.Pod{exited(jobContainer, 0), exited(jobContainer, 0)}, 1, true},
 	} {
-		if exitCode, hasExited := exitCodeOf(test.pods); exitCode != test.exitCode || hasExited != test.hasExited {
-			t.Errorf("%s: got %d and %t", name, exitCode, hasExited)
+		if ended, hasExited := terminationOf(test.pods); ended.ExitCode != test.exitCode || hasExited != test.hasExited {
+			t.Errorf("%s: got %d and %t", name, ended.ExitCode, hasExited)
 		}
 	}
 }
@@ -86,6 +86,25 @@ func TestParseLog(t *testing.T) {
 		got, text := parseLog("job", "before\n\n"+result+"\nafter\n")
 		if got.secret != want.secret || got.version != want.version || got.arePodsCurrent != want.arePodsCurrent || text != "before\nafter\n" {
 			t.Errorf("%s gives %+v and the text %q", result, got, text)
+		}
+	}
+}
+
+func TestPassOutcomeOf(t *testing.T) {
+	for output, want := range map[string]passOutcome{
+		`{"problem":null}`:                    passApplied,
+		`{"problem":"user-not-listed"}`:       passApplied,
+		`{"problem":"user-prefix-wildcard"}`:  passApplied,
+		`{"problem":"user-not-ours"}`:         passRefused,
+		`{"problem":"user-password-differs"}`: passRefused,
+		`{"problem":"of-a-newer-agent"}`:      passRefused,
+		`{"problem":"users-not-applied"}`:     passIncomplete,
+		`{"problem":null`:                     passIncomplete,
+		`{}`:                                  passIncomplete,
+		``:                                    passIncomplete,
+	} {
+		if got := passOutcomeOf([]byte(output)); got != want {
+			t.Errorf("%s gives %d, want %d", output, got, want)
 		}
 	}
 }
