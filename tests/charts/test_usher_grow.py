@@ -130,7 +130,7 @@ def test_grow_resumes_after_ctrl_c(api, release, change, moment):
     release.repeat_and_check()
 
 
-@pytest.mark.parametrize("received", [signal.SIGINT, signal.SIGHUP], ids=lambda received: received.name)
+@pytest.mark.parametrize("received", [signal.SIGINT, signal.SIGHUP, signal.SIGTERM], ids=lambda received: received.name)
 def test_a_signal_loses_no_statefulset(api, release, received):
     """The signal arrives between the deletion and the creation, where a finalizer keeps kubectl waiting."""
     release.kubectl("patch", "statefulset", "etcd", "--type=merge", "-p", json.dumps({"metadata": {"finalizers": [FINALIZER]}}))
