@@ -31,11 +31,14 @@ type Client struct {
 	Terminal  *os.File  // lets a credential plugin ask the user; may be nil
 	// Fake replaces the program in unit tests.
 	Fake func(ctx context.Context, process Process) error
+
+	pin *namespacePin // shared by all copies of a client that In has returned
 }
 
-// In returns a client for this context and namespace.
+// In returns a client for this context and namespace. Without a namespace, the client and its copies stay in that of
+// the first object that one of them reads.
 func (c Client) In(context, namespace string) Client {
-	c.Context, c.Namespace = context, namespace
+	c.Context, c.Namespace, c.pin = context, namespace, &namespacePin{}
 	return c
 }
 
@@ -106,11 +109,17 @@ func (c Client) output(ctx context.Context, input []byte, args []string) ([]byte
 
 func (c Client) start(ctx context.Context, process Process, args []string) error {
 	process.Program, process.Env = "kubectl", withoutPreferences
-	process.Args = slices.Concat(c.Flags, c.place("--namespace"), args)
+	process.Args = c.arguments(args)
 	if c.Fake != nil {
 		return c.Fake(ctx, process)
 	}
 	return process.Run(ctx)
+}
+
+// arguments puts the global flags, the context and the namespace before those of one call.
+func (c Client) arguments(args []string) []string {
+	c.Namespace = c.knownNamespace()
+	return slices.Concat(c.Flags, c.place("--namespace"), args)
 }
 
 func (c Client) place(namespaceFlag string) []string {

@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"reflect"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -73,7 +72,7 @@ func (c Client) startDirectly(ctx context.Context, process Process, args []strin
 	if c.Fake != nil {
 		return c.start(ctx, process, args)
 	}
-	command := exec.CommandContext(ctx, "kubectl", slices.Concat(c.Flags, c.place("--namespace"), args)...)
+	command := exec.CommandContext(ctx, "kubectl", c.arguments(args)...)
 	command.Env = append(os.Environ(), withoutPreferences...)
 	command.Stdin, command.Stdout, command.Stderr = process.Stdin, process.Stdout, process.Stderr
 	configure(command)

@@ -25,6 +25,7 @@ func Get[T any](ctx context.Context, client Client, kind, name string, flags ...
 	if err := json.Unmarshal(output, &object); err != nil {
 		return nil, client.invalidOutput(kind, err)
 	}
+	client.stayWith(&object)
 	return &object, nil
 }
 
@@ -43,6 +44,9 @@ func List[T any](ctx context.Context, client Client, kind string, flags ...strin
 	}
 	if list.Items == nil {
 		return nil, client.invalidOutput(kind, errors.New("it has no items"))
+	}
+	if len(*list.Items) > 0 {
+		client.stayWith(&(*list.Items)[0])
 	}
 	return *list.Items, nil
 }
