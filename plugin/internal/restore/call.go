@@ -77,6 +77,7 @@ func (r *restore) ask(ctx context.Context, plan string, flags ...string) (answer
 		r.show(got)
 		if !got.isComplete() {
 			failures, asked = failures+1, nil
+			r.hasLostYes = r.hasLostYes || slices.Contains(flags, yesFlag)
 			if err := r.reconnect(ctx, failures); err != nil {
 				return answer{}, err
 			}

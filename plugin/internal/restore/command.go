@@ -58,6 +58,7 @@ type restore struct {
 	last         answer // of the last call, for --output=json
 	lastShown    string // the text of the previous answer, which is not printed twice in a row
 	afterRefusal string // what has been changed if the agent refuses
+	hasLostYes   bool   // the response to a call with --yes was lost, so that call may have restored the cluster
 }
 
 func newRestore(env *command.Env, chosen options) *restore {

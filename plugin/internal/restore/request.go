@@ -55,6 +55,10 @@ func (r *restore) submit(ctx context.Context, plan string) error {
 		r.SetStatef("The restore may have been requested already. The same command requests it only once: %s", r.SameCommand())
 	}
 	got, err := r.ask(ctx, plan, yesFlag)
+	if r.hasLostYes && isDeclined(got, err) {
+		return cli.Failf("the response to the request was lost, and the repeated request was refused (%s). The first one may have "+
+			"restored the cluster, so do not add --again yet. To find out: %s", r.last.reason, r.waitCommand())
+	}
 	if err != nil {
 		return err
 	}

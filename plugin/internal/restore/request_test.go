@@ -87,6 +87,18 @@ func TestALostAnswerIsRepeatedExceptWithAgain(t *testing.T) {
 	}
 }
 
+func TestARefusalAfterALostAnswerDoesNotClaimThatNothingWasChanged(t *testing.T) {
+	for name, second := range map[string]reply{
+		"the restore has finished":       says(stepRefuse, "restore-repeated"),
+		"the named pod does not respond": {out: `{"step":"elsewhere","reason":"restore-elsewhere","pod":"etcd-7","message":"m"}` + "\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			err := newCluster(1, reply{}, second).run(t, options{isRescue: true})
+			expectError(t, err, cli.Failed, "may have restored the cluster, so do not add --again yet. To find out: kubectl usher restore --wait")
+		})
+	}
+}
+
 func TestRejectedFlagsAreNotRepeated(t *testing.T) {
 	c := newCluster(1, reply{err: "etcd-usher restore: --gone: no such member\ncommand terminated with exit code 2\n", code: 2})
 	expectError(t, c.run(t, options{isRescue: true}), cli.Usage, "the command: etcd-usher restore: --gone: no such member\nThe restore")

@@ -102,6 +102,14 @@ func exitCodeOf(reported step) cli.Code {
 	return cli.Refused
 }
 
+// isDeclined is true if the outcome of a call is one for which the command would report that nothing was changed.
+func isDeclined(got answer, err error) bool {
+	if err != nil {
+		return cli.CodeOf(err) == cli.Refused
+	}
+	return got.reason == reasonOldAgent || exitCodeOf(got.step) == cli.Refused
+}
+
 // isReplaced is true if the answer is about another request than the followed one.
 func isReplaced(followed string, got answer) bool {
 	return followed != "" && got.request != "" && got.request != followed
