@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -239,6 +241,25 @@ func TestAnUnreadableImportPreventsAnUnencryptedSnapshot(t *testing.T) {
 	f.source.Spec.Template.Spec.InitContainers[0].EnvFrom = []corev1.EnvFromSource{{SecretRef: secret}}
 	f.failCalls("get secret backup", exitWith(1, "Error from server (Forbidden)"))
 	f.expect(t, cli.Refused)
+}
+
+func TestTheSnapshotReplacesNoFile(t *testing.T) {
+	f := newCluster(answer(stepPrepare, 0))
+	f.options.snapshot = filepath.Join(t.TempDir(), "etcd.db")
+	if err := os.WriteFile(f.options.snapshot, []byte("earlier"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f.failCalls("snapshot", exitWith(1, ""))
+	if err := f.migrate(t); cli.CodeOf(err) != cli.Failed {
+		t.Errorf("a failed snapshot gives %v", err)
+	}
+	kept, err := filepath.Glob(f.options.snapshot + ".before-*")
+	if err != nil || len(kept) != 1 {
+		t.Fatalf("the kept files are %q (%v)", kept, err)
+	}
+	if content, err := os.ReadFile(kept[0]); err != nil || string(content) != "earlier" {
+		t.Errorf("the kept file has %q (%v)", content, err)
+	}
 }
 
 func TestAFailedComparisonIsNoSuccess(t *testing.T) {

@@ -32,7 +32,8 @@ func (o *Options) Flags(env *command.Env) []command.Flag {
 			Help: "moved: all clients use the target, so do not ask (default: ask)"},
 		{Name: "snapshot", Value: command.File, Set: command.StoreText(&o.snapshot),
 			Help: "the snapshot file, or none (default: etcd-before-the-move-TIME.db,\n" +
-				"or the source's backup location if its backups are encrypted)"},
+				"or the source's backup location if its backups are encrypted);\n" +
+				"an existing file is renamed to FILE.before-TIME"},
 		{Name: "keep", Value: "N", Set: command.StoreText(&o.keep),
 			Help: "first compact all but the last N revisions (default: no compaction)"},
 		{Name: "ignore-checks", Value: "NAMES", Set: o.ignoreChecks,

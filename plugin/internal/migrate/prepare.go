@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"strings"
 	"time"
 
@@ -105,12 +106,29 @@ func (m *migration) takeSnapshot(ctx context.Context, to snapshotDestination) er
 			return cli.Failf("%s To save an unencrypted one on this machine instead, add --snapshot FILE.", failure)
 		}
 	default:
+		if err := m.keepEarlierFile(to.file); err != nil {
+			return err
+		}
 		m.Progress("downloading the snapshot")
 		if err := backup.TakeSnapshot(ctx, m.agent, to.file); err != nil {
 			return cli.Failf("%s", failure)
 		}
 		m.history.snapshot = to.file
 	}
+	return nil
+}
+
+// keepEarlierFile renames a file that the snapshot would replace, because it may be the only copy of a backup. To ask
+// instead would stop a script that repeats an interrupted migration.
+func (m *migration) keepEarlierFile(name string) error {
+	if !backup.Exists(name) {
+		return nil
+	}
+	kept := name + ".before-" + time.Now().Format("20060102-150405.000")
+	if err := os.Rename(name, kept); err != nil {
+		return cli.Failf("cannot keep the existing file: %v. Give --snapshot another name. %s", err, cli.NothingChanged)
+	}
+	m.Sayf("  the existing file %s was renamed to %s", name, kept)
 	return nil
 }
 
