@@ -48,11 +48,25 @@ func (s *Session) TreatTerminationAsInterrupt() {
 	s.treatsTermAsStop = true
 }
 
+// StopWithReader lets a broken pipe stop the command even after a change. It is for a command that may run for hours,
+// and that is safe to stop at any time.
+func (s *Session) StopWithReader() {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.stopsWithReader = true
+}
+
+func (s *Session) mayStopWithReader() bool {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return s.stopsWithReader || s.state == NothingChanged
+}
+
 // Run runs the command, prints its error and its result, and returns the exit code. A signal cancels the command's
 // context. If the command then returns an error, the message is "interrupted", followed by the State.
 //
-// A write to a pipe whose reader has exited also cancels the context. The command then ends without a message, and
-// with the exit code that a shell reports for SIGPIPE.
+// A write to a pipe whose reader has exited also cancels the context, and gives the exit code that a shell reports for
+// SIGPIPE. A command that has begun its changes goes on instead, because `| head` must not leave them half done.
 func (s *Session) Run(command func(ctx context.Context) error) Code {
 	// SIGPIPE would end the process before its cleanup. That is common, because Ctrl-C also ends a `tee`.
 	brokenPipes := make(chan os.Signal, 1)
@@ -66,7 +80,7 @@ func (s *Session) Run(command func(ctx context.Context) error) Code {
 	if received := stopWatching(); received != nil && err != nil {
 		err = s.interruption(received)
 	} else if s.readers.Err() != nil && err != nil {
-		err = &Error{Code: codeOfSignal(syscall.SIGPIPE)}
+		err = s.lostReader()
 	}
 	s.Progress("")
 	outcome := s.Report(err)
@@ -107,6 +121,15 @@ func (s *Session) interruption(received os.Signal) error {
 		code = codeOfSignal(number)
 	}
 	return &Error{Code: code, Message: Sentences("interrupted.", s.state)}
+}
+
+// lostReader has no message if nothing was changed, like other programs before `| head`.
+func (s *Session) lostReader() error {
+	exit := &Error{Code: codeOfSignal(syscall.SIGPIPE)}
+	if state := s.State(); state != NothingChanged {
+		exit.Message = Sentences("stopped, because the reader of the output has exited.", state)
+	}
+	return exit
 }
 
 func codeOfSignal(number syscall.Signal) Code { return Code(128 + int(number)) }

@@ -28,7 +28,7 @@ type Session struct {
 
 	streams  Streams
 	progress *ticker
-	// readers ends when standard output or standard error is a pipe whose reader has exited.
+	// readers ends when the command is to stop because the reader of standard output or standard error has exited.
 	readers context.Context
 
 	mutex            sync.Mutex
@@ -36,14 +36,22 @@ type Session struct {
 	result           any
 	exitHandlers     []func(context.Context, Outcome)
 	treatsTermAsStop bool
+	stopsWithReader  bool
 }
 
 // NewSession returns a session in the state NothingChanged.
 func NewSession(streams Streams) *Session {
-	readers, onBrokenPipe := context.WithCancel(context.Background())
+	readers, stop := context.WithCancel(context.Background())
+	session := &Session{readers: readers, state: NothingChanged}
+	onBrokenPipe := func() {
+		if session.mayStopWithReader() {
+			stop()
+		}
+	}
 	streams.Out = &lockedWriter{to: streams.Out, onBrokenPipe: onBrokenPipe}
 	streams.Err = &lockedWriter{to: streams.Err, onBrokenPipe: onBrokenPipe}
-	return &Session{streams: streams, readers: readers, state: NothingChanged, progress: newTicker(streams.Err)}
+	session.streams, session.progress = streams, newTicker(streams.Err)
+	return session
 }
 
 // In is standard input.

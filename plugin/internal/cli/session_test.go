@@ -115,6 +115,28 @@ func TestABrokenPipeEndsTheCommandAfterItsCleanup(t *testing.T) {
 	}
 }
 
+func TestABrokenPipeAfterAChange(t *testing.T) {
+	for _, test := range []struct {
+		stopsWithReader bool
+		code            Code
+		errorText       string
+	}{{false, Success, ""}, {true, 141, "the reader of the output has exited. To resume: again"}} {
+		var errorText strings.Builder
+		session := NewSession(Streams{Out: brokenPipe{}, Err: &errorText})
+		if test.stopsWithReader {
+			session.StopWithReader()
+		}
+		code := session.Run(func(ctx context.Context) error {
+			session.SetStatef("To resume: again")
+			session.Say("text")
+			return ctx.Err()
+		})
+		if code != test.code || !strings.Contains(errorText.String(), test.errorText) {
+			t.Errorf("StopWithReader is %v: exit code %d, errors %q", test.stopsWithReader, code, errorText.String())
+		}
+	}
+}
+
 func TestConsentNeedsATerminalOrYes(t *testing.T) {
 	u := newUser(strings.NewReader("y\n"))
 	if err := u.Confirm(t.Context(), "Delete?"); CodeOf(err) != Usage {

@@ -69,6 +69,7 @@ func Command(env *command.Env) *command.Command {
 }
 
 func (m *migration) run(ctx context.Context, _ []string) error {
+	m.StopWithReader()
 	m.SetStatef("This run has changed nothing. To start or resume the migration: %s", m.SameCommand())
 	m.AtExit(func(_ context.Context, outcome cli.Outcome) {
 		m.SetResult(m.history.result(outcome, m.DryRun, m.SameCommand()))

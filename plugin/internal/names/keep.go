@@ -22,6 +22,7 @@ func (n *names) keep(ctx context.Context, publisher *Publisher) error {
 		return ctx.Err()
 	}
 	n.Progress("")
+	n.StopWithReader()
 	n.Say("Keeping the names current until you stop this. It prints a line whenever they change.")
 	n.AtExit(func(context.Context, cli.Outcome) {
 		_, _ = fmt.Fprintln(n.Err(), "Stopped: the DNS names are no longer updated. To resume:", n.SameCommand())
