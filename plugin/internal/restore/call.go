@@ -134,8 +134,7 @@ func (r *restore) enterNamed(ctx context.Context, next string, asked []string) e
 	}
 	r.Progressf("connecting to %s", next)
 	if !r.enter(ctx, next) {
-		return cli.Refusef("cannot run a command in %s. %s To continue without that pod and its data, add --gone=%[1]s",
-			next, cli.NothingChanged)
+		return cli.Refusef("cannot run a command in %s. %s %s", next, cli.NothingChanged, r.gone.adviceFor(next))
 	}
 	return nil
 }

@@ -36,6 +36,12 @@ func (g goneList) flags() []string {
 	return []string{"--gone=" + g.String()}
 }
 
+// adviceFor is the next step if a pod cannot be reached. One failed call does not show that its data is lost.
+func (g goneList) adviceFor(pod string) string {
+	return "Check that pod, and run the command again. If it cannot come back, continue without it and its data: add --gone=" +
+		append(slices.Clone(g), pod).String()
+}
+
 // usable returns the pods that are not in the list.
 func (g goneList) usable(pods []string) []string { return slices.DeleteFunc(slices.Clone(pods), g.has) }
 

@@ -114,7 +114,7 @@ func TestAReferralThatCannotBeFollowed(t *testing.T) {
 		{"", cli.Failed, `field "pod"`},
 		{"etcd-0", cli.Refused, "the pods disagree"},
 		{"etcd-1", cli.Refused, "which --gone excludes"},
-		{"etcd-2", cli.Refused, "Nothing was changed. To continue without that pod and its data, add --gone=etcd-2"},
+		{"etcd-2", cli.Refused, "run the command again. If it cannot come back, continue without it and its data: add --gone=etcd-1,etcd-2"},
 		{"--all", cli.Refused, "cannot run a command in --all"},
 	} {
 		c := newCluster(3, says(stepElsewhere, reasonOtherMember, "pod", test.pod))
