@@ -18,7 +18,7 @@ import (
 type Runner struct {
 	session *cli.Session
 	site    site.Site
-	ownsPod bool // Start was called, and Delete was not called since
+	ownsPod bool // Start was called, and no Delete has succeeded since
 }
 
 // NewRunner returns a runner that deletes its pod when the session ends. It makes no call until Start.
@@ -122,11 +122,11 @@ func (r *Runner) DeleteLeftover(ctx context.Context) error {
 }
 
 // Delete requests the deletion of the pod that Start has returned, if there is one, and does not wait. It reports no
-// failure, because the pod also ends by itself. After Ctrl-C, the deletion is repeated when the session ends.
+// failure, because the pod also ends by itself. The next call, or the end of the session, repeats a failed deletion.
 func (r *Runner) Delete(ctx context.Context) {
 	if !r.ownsPod {
 		return
 	}
 	err := destructive.DeletePod(r.site.Kubectl.Quiet(), Name(r.site.Set)).Run(ctx)
-	r.ownsPod = err != nil && ctx.Err() != nil
+	r.ownsPod = err != nil
 }

@@ -119,3 +119,15 @@ func TestThePodIsDeletedOnceAlsoAfterAnInterruptedDeletion(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedDeletionIsRepeatedAtTheEnd(t *testing.T) {
+	fake := fakeKubectl{failing: "delete"}
+	fake.session(func(ctx context.Context, runner *Runner) error {
+		err := start(ctx, runner)
+		runner.Delete(ctx)
+		return err
+	})
+	if !slices.Equal(fake.calls, []string{applyPod, awaitPod, deleteAndEnd, deleteAndEnd}) {
+		t.Errorf("got %q", fake.calls)
+	}
+}
