@@ -148,13 +148,29 @@ func (r *restore) scaleUp(ctx context.Context) error {
 			return err
 		}
 	}
-	r.SetStatef("%s may have been scaled up to %d; nothing else was changed.", r.site.Set, counts.FullSize)
-	if err := r.printAndRun(ctx, destructive.Scale(r.site, counts.FullSize)); err != nil {
+	size, err := r.readSizeToStart(ctx, set)
+	if err != nil {
+		return err
+	}
+	r.SetStatef("%s may have been scaled up to %d; nothing else was changed.", r.site.Set, size)
+	if err := r.printAndRun(ctx, destructive.Scale(r.site, size)); err != nil {
 		return cli.Failf("cannot scale %s; see kubectl's error above", r.site.Set)
 	}
-	r.SetStatef("%s was scaled up to %d; nothing else was changed.", r.site.Set, counts.FullSize)
+	r.SetStatef("%s was scaled up to %d; nothing else was changed.", r.site.Set, size)
 	r.afterRefusal = r.State()
 	return nil
+}
+
+// readSizeToStart relies on the annotation alone if there is no set record, or if the user may not read it.
+func (r *restore) readSizeToStart(ctx context.Context, set *appsv1.StatefulSet) (size int, err error) {
+	var record map[string]string
+	if name := site.RecordName(set); name != "" {
+		record, err = readRecord(ctx, r.site, name)
+	}
+	if err != nil && !errors.Is(err, kubectl.ErrNotFound) && !kubectl.IsForbidden(err) {
+		return 0, cli.Failf("cannot read the set record of %s; see kubectl's error above. %s", r.site.Set, r.State())
+	}
+	return sizeToStart(site.CountsOf(set).FullSize, record), nil
 }
 
 func (r *restore) printAndRun(ctx context.Context, call destructive.Call) error {

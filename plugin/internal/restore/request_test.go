@@ -164,7 +164,7 @@ func TestAFailedListOfPodsStartsNothing(t *testing.T) {
 }
 
 func TestAStatefulSetIsScaledUpOnlyAfterTheChecks(t *testing.T) {
-	const scale = "scale statefulset etcd --replicas=3"
+	const scale, threeSlots = "scale statefulset etcd --replicas=3", `{"etcd-0":"a","etcd-1":"b","etcd-2":"c"}`
 	snapshot, rescue := options{source: "file:/b"}, options{isRescue: true}
 	intact, refused := says(stepRefuse, "restore-no-member", "snapshot_ok", true), says(stepRefuse, "restore-older")
 	helperOnly, afterHelper := []string{createHelperPod, deleteHelperPod}, []string{createHelperPod, deleteHelperPod, scale}
@@ -181,10 +181,17 @@ func TestAStatefulSetIsScaledUpOnlyAfterTheChecks(t *testing.T) {
 		"bad snapshot":    {snapshot, nil, []reply{refused}, cli.Refused, "Nothing was changed.", helperOnly},
 		"lost answer":     {snapshot, nil, []reply{{}}, cli.Failed, "no response from etcd-usher in etcd-errand", helperOnly},
 		"rescue":          {rescue, nil, []reply{says(stepDone, reasonComplete)}, cli.Success, "", []string{scale}},
-		"lost target":     {rescue, migrated, []reply{says(stepRefuse, reasonNothingLeft), refused}, cli.Refused, "scaled up", afterHelper},
-		"running target":  {rescue, migrated, []reply{says(stepRefuse, "moved-away")}, cli.Refused, "(moved-away). Nothing", helperOnly},
-		"unknown target":  {rescue, migrated, []reply{{}}, cli.Failed, "no response", helperOnly},
-		"unknown size":    {rescue, func(c *cluster) { clear(c.set.Annotations) }, nil, cli.Refused, "Scale it up first", nil},
+		"grown since the annotation": {
+			rescue, func(c *cluster) { c.set.Annotations[site.FullSizeAnnotation], c.record[slotsKey] = "1", threeSlots },
+			[]reply{says(stepDone, reasonComplete)}, cli.Success, "", []string{scale},
+		},
+		"fewer recorded members": {
+			rescue, func(c *cluster) { c.record[slotsKey] = `{"etcd-0":"a"}` }, []reply{says(stepDone, reasonComplete)}, cli.Success, "", []string{scale},
+		},
+		"lost target":    {rescue, migrated, []reply{says(stepRefuse, reasonNothingLeft), refused}, cli.Refused, "scaled up", afterHelper},
+		"running target": {rescue, migrated, []reply{says(stepRefuse, "moved-away")}, cli.Refused, "(moved-away). Nothing", helperOnly},
+		"unknown target": {rescue, migrated, []reply{{}}, cli.Failed, "no response", helperOnly},
+		"unknown size":   {rescue, func(c *cluster) { clear(c.set.Annotations) }, nil, cli.Refused, "Scale it up first", nil},
 		"unread record": {
 			rescue, func(c *cluster) { c.after(1, "get configmap", unreachable) }, nil, cli.Failed, "cannot read the set record", nil,
 		},

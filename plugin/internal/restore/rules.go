@@ -3,6 +3,7 @@ package restore
 // This file has the decisions of a restore by request. They do no I/O.
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -18,6 +19,7 @@ const (
 	clusterIDKey = "cluster-id"
 	movedAwayKey = "moved-away"
 	replacedKey  = "replaced"
+	slotsKey     = "slots"
 )
 
 func hasMigratedAway(record map[string]string) bool { return record[movedAwayKey] == "true" }
@@ -52,6 +54,16 @@ func decideScaleUp(counts site.Counts, isDryRun bool) scaleUp {
 		return scaleUpToFullSize
 	}
 	return scaleUpRefused
+}
+
+// sizeToStart gives every recorded member a pod. The annotation may date from a migration before the last scale-up, and
+// a quorum of too few pods would remove the other members as scaled down.
+func sizeToStart(annotated int, record map[string]string) int {
+	var slots map[string]json.RawMessage
+	if json.Unmarshal([]byte(record[slotsKey]), &slots) != nil {
+		return annotated
+	}
+	return max(annotated, len(slots))
 }
 
 // nextPlan returns the plan that the next call has to expect, and whether that call goes to the same pod. An empty plan
