@@ -142,3 +142,9 @@ def test_a_signal_loses_no_statefulset(api, release, received):
         output = process.communicate(timeout=120)[0]
     assert process.returncode != 0 and release.kubectl("get", "statefulsets", "-o", "name"), output
     release.repeat_and_check()
+
+
+def test_a_quota_that_the_statefulset_fills_does_not_stop_grow(api, release):
+    release.kubectl("create", "quota", "sets", "--hard=count/statefulsets.apps=1")
+    api.wait(lambda: api.get("resourcequota", "sets", "-n", release.namespace)["status"].get("used"), "the quota is counted")
+    release.repeat_and_check()

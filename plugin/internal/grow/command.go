@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -160,6 +161,9 @@ func (g *growth) recreate(ctx context.Context, template string) error {
 	if err != nil {
 		return cli.Failf("cannot recreate the StatefulSet %s: %v. %s", g.where.Set, err, g.State())
 	}
+	if err := g.rehearseCreation(ctx, next.manifest); err != nil {
+		return err
+	}
 	g.SetStatef("If the StatefulSet is missing, no pod is recreated: upgrade the release with the new size at once. Otherwise run: %s",
 		g.SameCommand())
 	switch err := destructive.RecreateStatefulSet(ctx, g.where, next.manifest, next.managedFields); {
@@ -168,7 +172,32 @@ func (g *growth) recreate(ctx context.Context, template string) error {
 		g.SetStatef("The volumes have grown, but Helm 4 no longer owns the fields of %s. See docs/storage.md#conflicts", g.where.Set)
 		return cli.Failf("the volumes have grown, but Helm 4 no longer owns the fields of %s. See docs/storage.md#conflicts", g.where.Set)
 	case err != nil:
+		g.saveManifest(next.manifest)
 		return cli.Failf("cannot recreate the StatefulSet %s. %s", g.where.Set, g.State())
 	}
 	return ctx.Err()
+}
+
+// rehearseCreation finds an admission policy that is newer than the StatefulSet, while that still exists.
+func (g *growth) rehearseCreation(ctx context.Context, manifest []byte) error {
+	_, err := g.where.Kubectl.Quiet().RunWithInput(ctx, manifest, "create", "--dry-run=server", "-f", "-")
+	if err == nil || kubectl.IsBlockedByExisting(err) {
+		return nil
+	}
+	return cli.Refusef("Kubernetes may not accept a new StatefulSet, so %s keeps its template: %s. %s",
+		g.where.Set, kubectl.LastErrorLine(err), g.State())
+}
+
+// saveManifest keeps what may now be the only copy of the StatefulSet. Only the user can read the file.
+func (g *growth) saveManifest(manifest []byte) {
+	file, err := os.CreateTemp("", g.where.Set+"-statefulset-*.json")
+	if err == nil {
+		_, err = file.Write(manifest)
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		g.Warnf("cannot save the manifest of %s: %v", g.where.Set, err)
+		return
+	}
+	g.Warnf("If %s is missing, and no release manages it, run: %s", g.where.Set, g.where.Kubectl.Printed("create", "-f", file.Name()))
 }

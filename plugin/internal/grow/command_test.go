@@ -1,6 +1,9 @@
 package grow
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -13,6 +16,7 @@ import (
 // The changes, in their order.
 const (
 	expand        = `patch pvc data-etcd-0 data-etcd-1 data-etcd-2 -p {"spec":{"resources":{"requests":{"storage":"16Gi"}}}}`
+	rehearsal     = "create --dry-run=server -f -"
 	recreate      = "replace --force --cascade=orphan --timeout=2m -f -"
 	restoreOwners = `patch statefulset etcd --request-timeout=1m --type=merge -p {"metadata":{"managedFields":[{"manager":"helm"}]}}`
 )
@@ -31,6 +35,7 @@ func newCluster() *fake.Cluster {
 	c.On("get statefulset etcd", setReply())
 	c.On("get pvc", fake.JSON(claimWith("8Gi")), fake.Unreachable, fake.JSON(claimWith("16Gi")))
 	c.On("auth can-i create statefulsets", fake.Reply{})
+	c.On(rehearsal, fake.Reply{Err: "Error from server (AlreadyExists): error when creating\n", Code: 1})
 	return c
 }
 
@@ -72,6 +77,8 @@ func TestTheStatefulSetIsRecreatedOnlyAfterAllChecks(t *testing.T) {
 		"it is unread":            {reread, []fake.Reply{fake.Unreachable}, cli.Failed, "cannot read the StatefulSet"},
 		"it is gone":              {reread, []fake.Reply{fake.Absent}, cli.Failed, "cannot read the StatefulSet"},
 		"its template is gone":    {reread, []fake.Reply{renamed}, cli.Failed, "no longer has the volume claim template"},
+		"a policy denies it":      {rehearsal, []fake.Reply{fake.Forbidden}, cli.Refused, "keeps its template: Error from server (Forbidden)"},
+		"admission is unknown":    {rehearsal, []fake.Reply{fake.Unreachable}, cli.Refused, "keeps its template"},
 		"an interruption":         {reread, []fake.Reply{{Interrupts: true}}, cli.Interrupted, "To resume: kubectl usher grow 16Gi --yes"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,7 +99,23 @@ func TestAnInterruptionDoesNotStopTheRecreation(t *testing.T) {
 	done.ExpectChanges(expand, recreate, restoreOwners)
 }
 
+func TestAFailedRecreationLeavesTheManifest(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	c := newCluster()
+	c.On(recreate, fake.Unreachable)
+	done := c.Run(t, Command, "16Gi --yes")
+	files, err := filepath.Glob(filepath.Join(os.TempDir(), "etcd-statefulset-*.json"))
+	if err != nil || len(files) != 1 {
+		t.Fatalf("the saved files are %q (%v)", files, err)
+	}
+	done.Expect(cli.Failed, "create -f "+files[0])
+	if saved, err := os.ReadFile(files[0]); err != nil || !strings.Contains(string(saved), `"storage":"16Gi"`) {
+		t.Errorf("the file has %s (%v)", saved, err)
+	}
+}
+
 func TestAFailedRecreationSaysWhatIsLeft(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
 	for _, test := range []struct {
 		words string
 		reply fake.Reply

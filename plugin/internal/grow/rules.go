@@ -86,6 +86,7 @@ func successorOf(current *unstructured.Unstructured, template string, wanted siz
 		return successor{}, err
 	}
 	unstructured.RemoveNestedField(next, "metadata", "managedFields")
+	unstructured.RemoveNestedField(next, "metadata", "resourceVersion") // a creation must have none
 	manifest, manifestErr := json.Marshal(next)
 	managedFields, ownersErr := json.Marshal(append([]any{}, owners...))
 	return successor{manifest, managedFields}, errors.Join(manifestErr, ownersErr)
