@@ -25,12 +25,13 @@ import (
 // fakeCluster is one namespace with the source "old" and the target "new". Its agents give the listed answers, and no
 // call changes its objects.
 type fakeCluster struct {
-	source, target *appsv1.StatefulSet
-	pods           []corev1.Pod
-	configMaps     []corev1.ConfigMap
-	answers        []string // to `etcd-usher move`, in order; the last one is repeated
-	options        Options
-	isDryRun       bool
+	source, target   *appsv1.StatefulSet
+	pods             []corev1.Pod
+	configMaps       []corev1.ConfigMap
+	answers          []string // to `etcd-usher move`, in order; the last one is repeated
+	options          Options
+	isDryRun         bool
+	lacksSourceCheck bool // the agents have no --source-cluster
 	// intercept gets each call first, and may fail it.
 	intercept func(call string) error
 
@@ -162,6 +163,9 @@ func (f *fakeCluster) exec(process kubectl.Process, call, agentCommand string) e
 		return exitWith(1, "container not found")
 	}
 	output := `{"ok":true,"has_ignored":false,"capabilities":["restore","--for-plugin","--source-cluster"]}`
+	if f.lacksSourceCheck {
+		output = strings.Replace(output, `,"--source-cluster"`, "", 1)
+	}
 	if strings.HasPrefix(agentCommand, "move source=") {
 		output = f.answers[min(len(f.questions), len(f.answers)-1)]
 		f.questions = append(f.questions, agentCommand)

@@ -262,6 +262,18 @@ func TestTheSnapshotReplacesNoFile(t *testing.T) {
 	}
 }
 
+func TestAnUnrelatedSourceIsNotScaledDownForAnOlderAgent(t *testing.T) {
+	const scaleDown = "scale statefulset old --replicas=0"
+	for joined, isScaledDown := range map[string]bool{"c1": true, "c2": false} {
+		f := newCluster(answer(stepScaleLosing, 0), answer(stepRefuse, 0))
+		f.lacksSourceCheck = true
+		f.addConfigMap("new-usher", map[string]string{"cluster-id": joined})
+		if err := f.migrate(t); cli.CodeOf(err) != cli.Refused || slices.Contains(f.changes, scaleDown) != isScaledDown {
+			t.Errorf("with a target in the cluster %s: got %v and the changes %q", joined, err, f.changes)
+		}
+	}
+}
+
 func TestAFailedComparisonIsNoSuccess(t *testing.T) {
 	f := newCluster(answer(stepDone, 0))
 	f.failCalls("verify", exitWith(3, ""))

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"etcd-usher/plugin/internal/agent"
+	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/kubectl"
 	"etcd-usher/plugin/internal/site"
 )
@@ -60,13 +61,27 @@ func (m *migration) sourceFlags(ctx context.Context) (flags []string, isKnown bo
 	return m.source.flags, true
 }
 
+// refuseUnrelatedSource is the check for an agent without the flag. The target's set record has the ID of the cluster
+// once a member has joined, and so before any pod is scaled down.
+func (m *migration) refuseUnrelatedSource(ctx context.Context) error {
+	if m.source.clusterID == "" || m.source.flags != nil {
+		return nil
+	}
+	joined := clusterInRecord(ctx, m.sites.Target.Quiet(), m.facts[site.TargetRole].set)
+	if joined == "" || joined == m.source.clusterID {
+		return ctx.Err()
+	}
+	return cli.Refusef("the source %s in %s runs the cluster %s, but the target has joined the cluster %s, so it was not scaled down. "+
+		"Check --from, --from-namespace and --from-set.", m.sites.Source.Set, m.sites.Source.Place(), m.source.clusterID, joined)
+}
+
 // clusterInRecord returns nothing if the ID is unknown, for any reason.
-func clusterInRecord(ctx context.Context, source site.Site, set *appsv1.StatefulSet) string {
+func clusterInRecord(ctx context.Context, where site.Site, set *appsv1.StatefulSet) string {
 	name, isConfigMap := strings.CutPrefix(site.AgentVariable(set, recordVariable), "configmap:")
 	if !isConfigMap {
 		return ""
 	}
-	record, err := kubectl.Get[corev1.ConfigMap](ctx, source.Kubectl, "configmap", name)
+	record, err := kubectl.Get[corev1.ConfigMap](ctx, where.Kubectl, "configmap", name)
 	if err != nil || !clusterIDPattern.MatchString(record.Data["cluster-id"]) {
 		return ""
 	}

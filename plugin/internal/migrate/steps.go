@@ -55,6 +55,9 @@ func (m *migration) attempt(ctx context.Context, next step) error {
 	case stepScaleGaining:
 		return m.scaleUp(ctx, next.number)
 	case stepScaleLosing:
+		if err := m.refuseUnrelatedSource(ctx); err != nil {
+			return err
+		}
 		return m.scale(ctx, m.losing, next.number)
 	case stepTransferLeader:
 		m.Say("  etcd-usher transfer-leader " + next.memberOr("NEW-MEMBER"))
