@@ -84,6 +84,14 @@ func TestOnlyAValidAndCurrentRequestIsGranted(t *testing.T) {
 	}
 }
 
+func TestAPermitIsNotWrittenAgainAfterALostResponse(t *testing.T) {
+	c := newCluster(asksNothing, record("3", ""))
+	c.On("patch", fake.Unreachable, fake.Reply{})
+	done := c.Run(t, Command, "etcd-1 --yes")
+	done.Expect(cli.Failed, "The permit archive=a1 may be in the ConfigMap")
+	done.ExpectChanges(grant)
+}
+
 func TestAConflictKeepsOnlyTheCurrentPermitsOfOtherPods(t *testing.T) {
 	c := newCluster(asksNothing, fake.Reply{})
 	c.On(readRecord, record("1", "drop=b1,start=c1"), record("2", "start=c1"), record("4", "start=c1"))

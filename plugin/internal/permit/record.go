@@ -37,15 +37,16 @@ func (r Record) Withdraw(ctx context.Context, permit string) error {
 	return r.edit(ctx, func(permits []string) []string { return without(permits, permit) })
 }
 
-// edit is a compare-and-swap, so it cannot bring back a permit that another pod has used meanwhile.
+// edit is a compare-and-swap, so it cannot bring back a permit that another pod has used meanwhile. Only a conflict
+// is retried: after a lost response, the pod may have used the permit already.
 func (r Record) edit(ctx context.Context, change func(permits []string) []string) (err error) {
 	for range editAttempts {
 		permits, version, readErr := r.read(ctx)
 		if readErr != nil {
 			return readErr
 		}
-		if err = destructive.SetPermits(r.Kubectl, r.ConfigMap, version, change(permits)).Run(ctx); err == nil {
-			return nil
+		if err = destructive.SetPermits(r.Kubectl, r.ConfigMap, version, change(permits)).Run(ctx); !kubectl.IsConflict(err) {
+			return err
 		}
 	}
 	return err
