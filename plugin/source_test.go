@@ -82,6 +82,7 @@ type listedPackage struct {
 // listPackages returns the packages of the program, with all that they import.
 func listPackages() ([]listedPackage, error) {
 	list := exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles", ".")
+	list.Env = append(os.Environ(), "CGO_ENABLED=0") // as for the program, whose compilation is then reused
 	list.Stderr = os.Stderr
 	output, err := list.Output()
 	var packages []listedPackage
