@@ -138,8 +138,9 @@ static enum usher_exit run(const struct settings *settings, const char *name)
     struct usher_error err = {0};
     enum usher_exit result;
 
+    /* The sidecar would run despite an invalid backup setting, but nobody should deploy one. */
     if (settings->only_checks_settings)
-        return USHER_EXIT_DONE;
+        return settings->backup_problem.text[0] == '\0' ? USHER_EXIT_DONE : USHER_EXIT_USAGE;
     parts = calloc(1, sizeof *parts);
     if (parts == NULL)
         return command_out_of_memory(name);

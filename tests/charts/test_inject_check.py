@@ -41,7 +41,7 @@ def test_a_healthy_cluster_passes_and_gets_a_snapshot(site, fake_bed):
 def test_a_real_cluster_that_differs_from_the_manifests_is_refused(site, fake_bed):
     _, second = site.start_etcd(fake_bed, 2)
     invalid = site.check("--env=USHER_REJOIN=often")
-    assert invalid.code == 1 and "the agent would not start" in invalid.stop, "preflight rejects the setting too, so the check cannot finish"
+    assert invalid.code == 1 and "the agent rejects a setting" in invalid.stop, "preflight rejects the setting too, so the check cannot finish"
 
     site.resize(1)
     assert_stops(site.check("--snapshot=before.db"), f"belong to no pod: {second}")

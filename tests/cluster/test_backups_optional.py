@@ -138,6 +138,13 @@ def test_an_invalid_variable_fails_only_the_commands_that_need_it(bed, secrets):
     assert run_in(pod, "snapshot", LOCATION, "--list", "--snapshot-recipients=age1short").returncode == 2
 
 
+@pytest.mark.parametrize("interval, code", [("10s", 0), ("often", 2)])
+def test_the_check_of_the_settings_fails_for_an_invalid_backup_variable(bed, interval, code):
+    pod, = bed.grow(bed.set(1))
+    done = run_in(pod, "sidecar", "--check-settings", USHER_SNAPSHOT_TO=f"file:{bed.folder}", USHER_SNAPSHOT_EVERY="6h", USHER_SNAPSHOT_CHANGES=interval)
+    assert done.returncode == code and ("USHER_SNAPSHOT_CHANGES" in done.stderr) == (code == 2), done
+
+
 def test_an_invalid_variable_turns_retention_off(bed):
     pod, = bed.grow(bed.set(1))
     folder = bed.folder / "backups"

@@ -90,7 +90,7 @@ def test_the_check_stops_for_backup_settings_that_would_do_harm(town, namespace,
     installation.flags += ["--s3-secret=s3", f"--env=USHER_S3_ENDPOINT={s3_url}", "--env=USHER_SNAPSHOT_EVERY=6h"]
     own, used = (f"--env=USHER_SNAPSHOT_TO=s3://backups/{name}" for name in ("own", "used"))
     said = installation.inject("--check", own, "--env=USHER_SNAPSHOT_CHANGES=often", "--mount=pvc/missing:/backups", code=3)
-    assert "would not start" in said and "USHER_SNAPSHOT_CHANGES" in said and "the claim missing" in said
+    assert "rejects a setting" in said and "USHER_SNAPSHOT_CHANGES" in said and "the claim missing" in said
     assert "has no backups yet" in installation.inject("--check", own)
 
     installation.apply(installation.inject(own))

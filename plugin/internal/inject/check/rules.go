@@ -114,7 +114,7 @@ func exclusiveNode(pods []corev1.Pod) string {
 	return ""
 }
 
-// judgeSettings takes the answer of `sidecar --check-settings`. A pod whose agent cannot start does not start etcd.
+// judgeSettings takes the answer of `sidecar --check-settings`. An invalid setting stops either etcd or its backups.
 func judgeSettings(checked answer) []verdict {
 	text := strings.TrimRight(checked.stdout+checked.stderr, "\n")
 	isRejected := checked.exitCode == int(cli.Usage)
@@ -127,7 +127,7 @@ func judgeSettings(checked answer) []verdict {
 		return warn.withText("not checked: the agent's variables. Its image is older than this plugin")
 	case isRejected:
 		lines := slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool { return strings.HasPrefix(line, "command terminated") })
-		return stop.withText("the agent would not start: %s", strings.Join(lines, "\n"))
+		return stop.withText("the agent rejects a setting: %s", strings.Join(lines, "\n"))
 	}
 	return warn.withText("not checked: the agent's variables: %s", text)
 }

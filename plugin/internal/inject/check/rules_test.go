@@ -66,7 +66,7 @@ func TestTheAgentsAnswers(t *testing.T) {
 	expect(t, map[string]row{
 		"valid settings":     {got: judgeSettings(answer{})},
 		"doubtful settings":  {judgeSettings(answer{stderr: "unknown variable\n"}), warn, "unknown variable"},
-		"invalid settings":   {judgeSettings(answer{exitCode: 2, stderr: "command terminated with exit code 2\nbad\n"}), stop, "would not start: bad"},
+		"invalid settings":   {judgeSettings(answer{exitCode: 2, stderr: "command terminated with exit code 2\nbad\n"}), stop, "rejects a setting: bad"},
 		"older agent":        {judgeSettings(answer{exitCode: 2, stderr: "--check-settings: no such flag"}), warn, "older than this plugin"},
 		"lost connection":    {judgeSettings(answer{exitCode: 1, stderr: "EOF"}), warn, "not checked"},
 		"empty location":     {judgeLocation("s3://a", answer{stdout: `{"ok":true,"snapshots":[]}`}), ok, "no backups yet"},
