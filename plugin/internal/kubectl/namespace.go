@@ -9,7 +9,7 @@ import (
 )
 
 // namespacePin is the namespace in which a client has found its first object. kubectl reads the namespace of a context
-// anew for each call, so `kubens` in another terminal would redirect a running command to another etcd cluster.
+// for each call, so a change of the kubeconfig would redirect a running command to another etcd cluster.
 type namespacePin = atomic.Pointer[string]
 
 // stayWith pins the namespace of an object that the client has read. An object without a namespace changes nothing.
