@@ -274,6 +274,15 @@ func TestAnUnrelatedSourceIsNotScaledDownForAnOlderAgent(t *testing.T) {
 	}
 }
 
+func TestAnUnreadTargetRecordDelaysTheScaleDownForAnOlderAgent(t *testing.T) {
+	f := newCluster(answer(stepScaleLosing, 0), answer(stepRefuse, 0))
+	f.lacksSourceCheck = true
+	f.failCalls("get configmap new-usher", exitWith(1, "connection refused"))
+	if err := f.migrate(t); len(f.questions) != 2 || slices.Contains(f.changes, "scale statefulset old --replicas=0") {
+		t.Errorf("got %v, %d questions and the changes %q", err, len(f.questions), f.changes)
+	}
+}
+
 func TestAFailedComparisonIsNoSuccess(t *testing.T) {
 	f := newCluster(answer(stepDone, 0))
 	f.failCalls("verify", exitWith(3, ""))

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -29,7 +30,7 @@ func (m *migration) readSourceCluster(ctx context.Context, pods []corev1.Pod) er
 	if site.Replicas(set) == 0 {
 		return nil
 	}
-	m.source.clusterID = clusterInRecord(ctx, source, set)
+	m.source.clusterID, _ = clusterInRecord(ctx, source, set) // after a failure, a pod is asked
 	if pod := representativePod(pods); m.source.clusterID == "" && pod != "" {
 		m.source.clusterID = clusterInPod(ctx, source, pod)
 	}
@@ -67,7 +68,10 @@ func (m *migration) refuseUnrelatedSource(ctx context.Context) error {
 	if m.source.clusterID == "" || m.source.flags != nil {
 		return nil
 	}
-	joined := clusterInRecord(ctx, m.sites.Target.Quiet(), m.facts[site.TargetRole].set)
+	joined, err := clusterInRecord(ctx, m.sites.Target, m.facts[site.TargetRole].set)
+	if err != nil && !errors.Is(err, kubectl.ErrNotFound) && !kubectl.IsForbidden(err) {
+		return incomplete{err}
+	}
 	if joined == "" || joined == m.source.clusterID {
 		return ctx.Err()
 	}
@@ -75,17 +79,17 @@ func (m *migration) refuseUnrelatedSource(ctx context.Context) error {
 		"Check --from, --from-namespace and --from-set.", m.sites.Source.Set, m.sites.Source.Place(), m.source.clusterID, joined)
 }
 
-// clusterInRecord returns nothing if the ID is unknown, for any reason.
-func clusterInRecord(ctx context.Context, where site.Site, set *appsv1.StatefulSet) string {
+// clusterInRecord returns nothing if the StatefulSet has no set record, or if that has no ID.
+func clusterInRecord(ctx context.Context, where site.Site, set *appsv1.StatefulSet) (string, error) {
 	name, isConfigMap := strings.CutPrefix(site.AgentVariable(set, recordVariable), "configmap:")
 	if !isConfigMap {
-		return ""
+		return "", nil
 	}
 	record, err := kubectl.Get[corev1.ConfigMap](ctx, where.Kubectl, "configmap", name)
 	if err != nil || !clusterIDPattern.MatchString(record.Data["cluster-id"]) {
-		return ""
+		return "", err
 	}
-	return record.Data["cluster-id"]
+	return record.Data["cluster-id"], nil
 }
 
 // clusterInPod is for a source without the agent. It returns nothing if the ID is unknown, for any reason.
