@@ -75,9 +75,8 @@ func (r *reader) read(ctx context.Context) (running plan.Running, err error) {
 	if err != nil {
 		return running, fmt.Errorf("the pods cannot be listed: %s", kubectl.LastErrorLine(err))
 	}
-	if index := slices.IndexFunc(pods, isInjected); index >= 0 {
-		ofPod, err := chartOf(live.Name, pods[index].Spec, r.Set.Etcd.Name)
-		return plan.Running{Injected: &ofPod.Container}, err
+	if slices.ContainsFunc(pods, isInjected) {
+		return r.readInjected(live, pods)
 	}
 	for i := range site.Replicas(live) {
 		if err := r.readMember(ctx, live, pods, site.FirstOrdinal(live)+i, &running); err != nil {
@@ -86,6 +85,16 @@ func (r *reader) read(ctx context.Context) (running plan.Running, err error) {
 	}
 	running.Outdated, err = r.compareChart(ctx, live, pods)
 	return running, err
+}
+
+// readInjected trusts only the spec of a ready pod. A pod at which a rollout has stopped may have a wrong data directory.
+func (r *reader) readInjected(live *appsv1.StatefulSet, pods []corev1.Pod) (plan.Running, error) {
+	index := slices.IndexFunc(pods, func(pod corev1.Pod) bool { return isInjected(pod) && site.IsReady(&pod) })
+	if index < 0 {
+		return plan.Running{}, errors.New("no pod with a command from `inject` is ready")
+	}
+	ofPod, err := chartOf(live.Name, pods[index].Spec, r.Set.Etcd.Name)
+	return plan.Running{Injected: &ofPod.Container}, err
 }
 
 func hasAgent(pod corev1.Pod) bool { return site.Container(&pod.Spec, site.SidecarContainer) != nil }

@@ -165,6 +165,23 @@ func TestAnEtcdBesideTheAgentIsNotRead(t *testing.T) {
 	}
 }
 
+func TestOnlyAReadyPodShowsTheInjectedCommand(t *testing.T) {
+	podWith := func(name, command string, changes ...func(*corev1.Pod)) corev1.Pod {
+		pod := fake.Pod(name, changes...)
+		pod.Spec.Containers = []corev1.Container{{Name: "store", Command: []string{command}}}
+		return pod
+	}
+	c := scriptedCluster(scripted)
+	c.SetPods(podWith("kv-0", "faulty", fake.Unready), podWith("kv-1", "working"))
+	if running, _ := readRunning(t, c, scripted); running.Injected == nil || running.Injected.Command[0] != "working" {
+		t.Errorf("got %+v", running)
+	}
+	c.SetPods(podWith("kv-0", "script", fake.WithoutAgent), podWith("kv-1", "faulty", fake.Unready))
+	if running, _ := readRunning(t, c, scripted); running.Injected != nil || !strings.Contains(running.Problem, "is ready") {
+		t.Errorf("got %+v", running)
+	}
+}
+
 func TestTheFileIsSavedOnlyForTheRightCluster(t *testing.T) {
 	for name, test := range map[string]struct {
 		inFile, result, replaced, replicas string

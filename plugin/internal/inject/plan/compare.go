@@ -29,12 +29,16 @@ func (p *planner) compare(subject string) {
 		isRead := p.compareWith(subject, p.script().members, false)
 		isComplete = isComplete || (isRead && len(p.script().doubts) == 0)
 	}
-	switch problem := p.running().Problem; {
-	case !isComplete && problem != "":
-		p.warn("not checked: whether %s has all of etcd's settings, because %s", subject, problem)
+	switch {
+	case !isComplete && p.running().Problem != "":
+		p.warnOfUnreadPods(subject)
 	case !isComplete && !p.options.IsForCheck:
 		p.warn("the input does not show all of etcd's present settings. --check compares %s with the running etcd", subject)
 	}
+}
+
+func (p *planner) warnOfUnreadPods(subject string) {
+	p.warn("not checked: whether %s has all of etcd's settings, because %s", subject, p.running().Problem)
 }
 
 // compareWithPods reports whether it had all settings of the running pods.

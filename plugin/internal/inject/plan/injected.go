@@ -55,7 +55,10 @@ func (p *planner) injectedMembers() []Member {
 		return nil
 	}
 	pod := p.samplePod(int(p.Spec.Ordinals.Start))
-	settings, _ := startup.Process{Arguments: start.Command, Variables: start.Variables}.Settings() // etcd has accepted them
+	settings, err := startup.Process{Arguments: start.Command, Variables: start.Variables}.Settings()
+	if err != nil {
+		p.warn("not checked: some settings of the running pods, because %v", err)
+	}
 	process := startup.Process{Arguments: start.Command[:1:1], Variables: map[string]string{}}
 	for _, name := range slices.Sorted(maps.Keys(settings.Values)) {
 		if name != peerURLs && name != clientURLs {

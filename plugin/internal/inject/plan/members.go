@@ -18,7 +18,7 @@ import (
 type Running struct {
 	Members []Member // all of them, or none
 	User    string   // the number of etcd's user, if it is known and the pods do not name one
-	// Injected is etcd's container in a pod that `inject` has changed, and may be nil. There are then no Members.
+	// Injected is etcd's container in a ready pod that `inject` has changed, and may be nil. There are then no Members.
 	Injected *manifest.Container
 	// Problem says why there are no Members, as a clause. It is empty if they were not wanted, or with Injected.
 	Problem string

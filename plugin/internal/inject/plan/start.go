@@ -125,6 +125,8 @@ func (p *planner) useSaved() {
 			"Write that file's settings into %[1]s", subject)
 	case p.options.IsSavedStale:
 		p.compare(subject)
+	case p.running().Problem != "":
+		p.warnOfUnreadPods(subject)
 	default: // the script may differ, because the user may have edited the file
 		p.compareWithPods(subject)
 	}

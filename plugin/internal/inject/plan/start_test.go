@@ -270,6 +270,15 @@ func TestAnEditedFileIsComparedWithThePods(t *testing.T) {
 	expectTexts(t, fmt.Sprint(accepted(t, opaqueScript, with(given.Command+" --max-wals=7")).Warnings), "changes --max-wals from 9 to 7")
 }
 
+func TestAnIncompleteComparisonWithThePodsIsReported(t *testing.T) {
+	start := startup.ParseStart(given.Command)
+	options := injected("/usher/etcd-usher-exec -- " + given.Command + " $(MORE)")
+	options.Saved = &start
+	expectTexts(t, fmt.Sprint(accepted(t, opaqueScript, options).Warnings), "not checked: some settings of the running pods")
+	options.Running = map[string]Running{"kv": {Problem: "no pod is ready"}}
+	expectTexts(t, fmt.Sprint(accepted(t, opaqueScript, options).Warnings), "not checked: whether the adoption file", "no pod is ready")
+}
+
 func TestACheckKeepsAnEditThatIsNotRolledOutYet(t *testing.T) {
 	options, start := running("etcd FLAGS"), startup.ParseStart(given.Command+" --max-wals=7")
 	options.Saved = &start
