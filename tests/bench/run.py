@@ -67,7 +67,7 @@ def main():
     options = parser.parse_args()
     wanted, table = set(options.only.split(",")), Table()
     if unknown := wanted - set(FIGURES.split(",")):
-        parser.error(f"there is no figure '{min(unknown)}'; the figures are {FIGURES} (docs/performance.md)")
+        parser.error(f"there is no figure '{min(unknown)}'; the figures are {FIGURES} (tests/bench/README.md)")
     os.sync()  # the pages of a program that was just linked count as its private memory until they are written
     if "e" in wanted:
         bench_idle(table, options.quick)
