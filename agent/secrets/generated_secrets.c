@@ -163,9 +163,10 @@ static bool check_new_cas(const struct run *run, struct usher_error *err)
         return true;
     usher_error_set(err, "etcd cannot use CA certificate %d of the Secret %s: it %s. No certificate was changed",
                     position, run->ca.name, problem);
-    usher_error_next(err,
-                     "remove it from that Secret, and create the CA as in docs/rotate-manually.md, \"Rotate the CA\". "
-                     "Certificates are not renewed until then");
+    usher_error_next(
+        err,
+        "remove it from that Secret, and create the CA as in docs/rotate-certificates.md, \"Rotate the CA by hand\". "
+        "Certificates are not renewed until then");
     return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
 

@@ -9,7 +9,7 @@
 #include "secrets/rules/rotation_decision.h"
 #include "usher/util/json_fields.h"
 
-#define MANUAL_STEPS "follow docs/rotate-manually.md"
+#define MANUAL_STEPS "follow docs/rotate-certificates.md, \"Rotate the CA by hand\""
 #define NOTE_SUFFIX ".outdated-pods"
 
 enum { NOTE_BYTES = (MEMBERS_MAX + 1) * UID_BYTES };

@@ -18,7 +18,7 @@ static bool has_previous(const struct tls_settings *tls, struct usher_error *err
         return true;
     usher_error_set(err, "cannot read %s, so no password change is prepared here. Nothing was changed", path);
     usher_error_next(err,
-                     "give every agent both passwords first (docs/rotate-manually.md, \"Change root's password\")");
+                     "give every agent both passwords first (docs/security.md, \"Change root's password by hand\")");
     return false;
 }
 

@@ -429,7 +429,7 @@ tls:
   # Key of the CA certificate in the Secrets
   caFile: ca.crt
   caBundle:
-    # ConfigMap with the CAs to trust on both ports, such as trust-manager writes. It replaces the CA in the certificates' Secrets (docs/tls.md)
+    # ConfigMap with the CAs to trust on both ports, such as trust-manager writes. It replaces the CA in the certificates' Secrets (docs/rotate-certificates.md)
     configMap: ""
     # Secret with those CAs, instead of a ConfigMap
     secret: ""

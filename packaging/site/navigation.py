@@ -15,8 +15,8 @@ ROOT = Path(__file__).resolve().parents[2]
 HOME, INDEX = "README.md", "docs/README.md"
 UNLISTED = {
     "docs/operations.md",  # only redirects the readers of older messages
+    "docs/rotate-manually.md",  # likewise
     "docs/older-builds.md",  # concerns only the first builds
-    "docs/drop-in-files.md",  # deprecated
 }
 
 log = logging.getLogger("mkdocs.navigation")

@@ -102,7 +102,7 @@ def test_a_ca_that_was_distributed_does_not_stop_renewals(job):
 
 
 def test_the_documented_ca_signs_whatever_the_defaults_of_openssl(job):
-    guide = Path(charts.ROOT, "docs/rotate-manually.md").read_text()
+    guide = Path(charts.ROOT, "docs/rotate-certificates.md").read_text()
     command = re.search(r"printf '%s.*?-out rotation/new.crt", guide, re.S)[0]
     command = command.replace("P-256", "P-256 -pkeyopt ec_param_enc:explicit")  # LibreSSL's default
     charts.output_of("sh", "-ec", f"mkdir rotation; {command}", cwd=job.folder)

@@ -42,6 +42,9 @@ PROCESSES = PROCESSES_AND_PAGES + without(*PAGES)
 # The tests on pods run the commands of the guides. These pages are not guides.
 NOT_GUIDES = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md", "docs/architecture.md", "docs/design.md", "docs/limitations.md",
               "docs/performance.md", "docs/releasing.md", "docs/audit.md", "agent/*.md")
+# tests/cluster/test_readme.py runs their examples.
+WITH_EXAMPLES = ("CONTRIBUTING.md", "tests/README.md")
+GUIDES = PROCESSES_AND_PAGES + without(*(page for page in NOT_GUIDES if page not in WITH_EXAMPLES))
 CHARTS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/cluster/test_*", "tests/kube/test_*")
 PODS = without(*UNRELATED, *C_TESTS, *NOT_GUIDES, "tests/lint", "tests/packages", "tests/launcher", "tests/fault", "tests/cluster/test_*",
                "tests/charts/test_*")
@@ -85,7 +88,7 @@ CHECK = {
         Suite("packages", Kind.CLUSTER, EVERYTHING, f"{ON_ETCD} -m 'not extended' tests/packages"),
         Suite("fault", Kind.CLUSTER, PROCESSES, f"USHER_FAULT_ALL=1 {ON_ETCD} -m 'not extended' tests/fault"),
     ],
-    **own_parts(Suite("guides", Kind.CLUSTER, PROCESSES_AND_PAGES + without(*NOT_GUIDES), f"{ON_ETCD} -m 'guide and not extended' tests/cluster")),
+    **own_parts(Suite("guides", Kind.CLUSTER, GUIDES, f"{ON_ETCD} -m 'guide and not extended' tests/cluster")),
     **own_parts(Suite("lifecycle", Kind.PODS, PODS, f"{ON_PODS} {LIFECYCLE}")),
     "charts": [
         Suite("charts", Kind.PODS, CHARTS, "make test-charts CHARTS=\"--durations=10 -m 'not extended'\""),

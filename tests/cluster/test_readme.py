@@ -1,4 +1,4 @@
-"""The examples of docs/try-by-hand.md and tests/README.md."""
+"""The examples of CONTRIBUTING.md and tests/README.md."""
 import contextlib
 import os
 import re
@@ -15,8 +15,8 @@ pytestmark = pytest.mark.guide
 @pytest.mark.versions("3.4")
 def test_try_it_by_hand(bed):
     """Runs the block unchanged, except for its addresses and directories."""
-    text = (ROOT / "docs/try-by-hand.md").read_text(encoding="utf-8")
-    block = re.search(r"^# Try it by hand\n.*?^```sh\n(.*?)^```", text, re.M | re.S).group(1)
+    text = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
+    block = re.search(r"^## Try it by hand\n.*?^```sh\n(.*?)^```", text, re.M | re.S).group(1)
     for here, there in (("127.0.0.2", bed.address(1)), ("127.0.0.3", bed.address(2)), ("/tmp/u", bed.folder), ("build/release", BUILD)):
         assert here in block
         block = block.replace(here, str(there))

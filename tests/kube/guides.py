@@ -23,10 +23,10 @@ from release import ROOT, wait_until
 
 READ_ME = ("README.md", "charts/etcd/README.md", "manifests/README.md")
 ALL = (*READ_ME, "docs/across-clusters.md", "docs/applications.md", "docs/backup-restore.md", "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
-       "docs/drop-in-files.md",
+       "charts/dropins/procedure.md",
        "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/migrate-manually.md",
        "docs/migration-details.md", "docs/monitoring.md",
-       "docs/on-call.md", "docs/production.md", "docs/restore.md", "docs/restore-test.md", "docs/rotate-manually.md",
+       "docs/on-call.md", "docs/permits.md", "docs/production.md", "docs/restore.md", "docs/restore-test.md", "docs/rotate-certificates.md",
        "docs/plugin.md", "docs/scaling.md", "docs/security.md", "docs/storage.md", "docs/tls.md", "docs/troubleshooting.md", "docs/undo-a-delete.md",
        "docs/tutorial.md", "docs/upgrades.md")
 BY_MACHINES = ("docs/from-kubeadm.md", "docs/migrate-machines.md", "docs/without-kubernetes.md")  # typed on machines, by tests/cluster/test_guide*.py

@@ -1,4 +1,4 @@
-"""Certificates from a real cert-manager: issue, renewal, and the CA rotation of docs/tls.md, under a writing client."""
+"""Certificates from a real cert-manager: issue, renewal, and the CA rotation of docs/rotate-certificates.md, under a writing client."""
 import socket
 import ssl
 import time
@@ -9,7 +9,7 @@ from guide_cluster import Cluster
 from release import ROOT, call, client
 
 pytestmark = [pytest.mark.slow, pytest.mark.extended]
-TLS = "docs/tls.md"
+TLS = "docs/rotate-certificates.md"
 HEADING = "Rotate the CA with cert-manager"
 SETTINGS = "tls.certManager.enabled=true,tls.client.clientCertAuth=true,tls.peer.allowedCn=etcd"
 LEAVES = {"etcd-server-tls": 2379, "etcd-peer-tls": 2380}

@@ -104,22 +104,22 @@ def test_a_rollback_that_took_the_password_too_early_continues(cluster):
 
 
 def test_the_ca_is_rotated_by_hand(cluster):
-    walk = cluster.guide("docs/rotate-manually.md")
+    walk = cluster.guide("docs/rotate-certificates.md")
     cluster.install("replicaCount=3").use_generated_credentials()
     with cluster.writing("rotate the CA"):
-        walk.run("Rotate the CA / Create the new CA")
-        walk.run("Rotate the CA / Trust both CAs")
+        walk.run("Rotate the CA by hand / Create the new CA")
+        walk.run("Rotate the CA by hand / Trust both CAs")
         cluster.trust("rotation/both.crt")
         before = cluster.release.kubectl("get", "secret", "etcd-ca", "-o", "yaml")
         for step in ("Create the new CA", "Sign with the new CA", "Distrust the old CA"):
-            assert cluster.shell("\n".join(walk.guide.block(f"Rotate the CA / {step}").lines)).returncode != 0, f"{step} ran out of turn"
+            assert cluster.shell("\n".join(walk.guide.block(f"Rotate the CA by hand / {step}").lines)).returncode != 0, f"{step} ran out of turn"
         assert cluster.release.kubectl("get", "secret", "etcd-ca", "-o", "yaml") == before
-        walk.run("Rotate the CA / Apply")
-        walk.run("Rotate the CA / Sign with the new CA")
-        walk.run("Rotate the CA / Trust both CAs")  # repeating an earlier step does no harm
-        walk.run("Rotate the CA / Apply")
-        walk.run("Rotate the CA / Distrust the old CA")
-        walk.run("Rotate the CA / Apply")
+        walk.run("Rotate the CA by hand / Apply")
+        walk.run("Rotate the CA by hand / Sign with the new CA")
+        walk.run("Rotate the CA by hand / Trust both CAs")  # repeating an earlier step does no harm
+        walk.run("Rotate the CA by hand / Apply")
+        walk.run("Rotate the CA by hand / Distrust the old CA")
+        walk.run("Rotate the CA by hand / Apply")
         cluster.trust("rotation/new.crt")
     for name in ("etcd-server-tls", "etcd-peer-tls"):
         assert cluster.secret(name, "ca.crt") == (cluster.folder / "rotation/new.crt").read_text()

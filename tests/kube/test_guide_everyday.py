@@ -70,8 +70,8 @@ def check_incident_commands(shell, walk):
 
 
 def approve_permit(shell):
-    walk = guides.Walk("docs/troubleshooting.md", shell.folder, shell.env, {})
-    walk.run("Permits", answer="y")
+    walk = guides.Walk("docs/permits.md", shell.folder, shell.env, {})
+    walk.run("Approve it", answer="y")
 
 
 def test_the_everyday_commands(secure, tmp_path):

@@ -66,7 +66,7 @@ def set_partition(release, ordinal):
 
 
 def rotate_ca(user):
-    walk, release, old = user.read("docs/tls.md"), user.release, user.secret("ca", "ca.crt")
+    walk, release, old = user.read("docs/rotate-certificates.md"), user.release, user.secret("ca", "ca.crt")
     assert "rotate-ca trust" in user.type("kubectl usher rotate-ca sign --yes", status=3)
     set_partition(release, 1)
     assert "partition" in user.type("kubectl usher rotate-ca trust --yes", status=1)

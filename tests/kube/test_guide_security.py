@@ -84,16 +84,16 @@ def test_the_password_of_root_is_changed(cluster, s3_url):
 
 def test_the_password_of_root_is_changed_by_hand(cluster, s3_url):
     install_with_backups(cluster, s3_url, "replicaCount=3")
-    walk, release, old = cluster.guide("docs/rotate-manually.md"), cluster.release, client.ROOT_PASSWORD[0]
+    walk, release, old = cluster.guide("docs/security.md"), cluster.release, client.ROOT_PASSWORD[0]
     assert uses_jwt(release) == [True] * 3
     with cluster.writing("store both passwords"):
-        walk.run("Change root's password / Store both passwords")
+        walk.run("Change root's password by hand / Store both passwords")
     new, pods = cluster.secret("etcd-auth", "password"), release.uids()
-    repeated = walk.shell("\n".join(walk.guide.block("Change root's password / Store both passwords").lines))
+    repeated = walk.shell("\n".join(walk.guide.block("Change root's password by hand / Store both passwords").lines))
     assert repeated.returncode != 0 and [cluster.secret("etcd-auth", key) for key in ("password", "password.previous")] == [new, old]
     wait_for_backup(release)
 
-    walk.run("Change root's password / Change it in etcd")
+    walk.run("Change root's password by hand / Change it in etcd")
     with pytest.raises(RuntimeError, match="authentication failed"):
         uses_jwt(release)
     client.ROOT_PASSWORD[:] = [new]

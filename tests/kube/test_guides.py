@@ -1,4 +1,4 @@
-"""The guides for one cluster, typed as they stand: the pages on operations, docs/kubernetes.md, docs/drop-in-files.md and the READMEs."""
+"""The guides for one cluster, typed as they stand: the pages on operations, docs/kubernetes.md, charts/dropins/procedure.md and the READMEs."""
 import contextlib
 import json
 import re
@@ -19,8 +19,9 @@ from shared_release import SharedRelease
 sys.path.append(str(ROOT / "tests/charts"))
 import shapes  # noqa: E402
 
-TROUBLESHOOTING, MONITORING, DROP_IN = "docs/troubleshooting.md", "docs/monitoring.md", "docs/drop-in-files.md"
+TROUBLESHOOTING, MONITORING, DROP_IN = "docs/troubleshooting.md", "docs/monitoring.md", "charts/dropins/procedure.md"
 BACKUP, RESTORE, RECOVERY = "docs/backup-restore.md", "docs/restore.md", "docs/disaster-recovery.md"
+PERMITS = "docs/permits.md"
 
 
 @pytest.fixture
@@ -97,7 +98,7 @@ def wait_for_reason(release, pod, reason):
 
 def last_line(walk):
     """On a busy machine a look fails now and then, and the pod says for some seconds that it waits."""
-    return walk.run("A pod refuses to start etcd", wait_s=60)
+    return walk.run("Find the permit", wait_s=60)
 
 
 def named(walk, word):
@@ -194,10 +195,10 @@ def lose_unproven(release):
 
 
 def test_permit_replace(follow, refusing_release):
-    walk, release = follow(TROUBLESHOOTING, refusing_release.namespace, POD="etcd-2")
+    walk, release = follow(PERMITS, refusing_release.namespace, POD="etcd-2")
     before = release.ids()
     lose_unproven(release)
-    walk.run("Permits / replace", MEMBER_ID=named(walk, "replace"))
+    walk.run("Each permit / replace", MEMBER_ID=named(walk, "replace"))
     release.check(3)
     assert release.ids()["etcd-2"] != before["etcd-2"]
     no_permit(release)
@@ -220,13 +221,13 @@ def test_ordered_ready(follow):
 @pytest.mark.slow
 def test_permit_archive(follow, refusing_release):
     """Somebody removed the member, and the chart was told to ask before its data is moved aside."""
-    walk, release = follow(TROUBLESHOOTING, refusing_release.namespace, POD="etcd-2")
+    walk, release = follow(PERMITS, refusing_release.namespace, POD="etcd-2")
     old = remove_member(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "pod-was-removed")
     end_pod(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "stale-refused")
     assert named(walk, "archive") == old
-    walk.run("Permits / archive", MEMBER_ID=old)
+    walk.run("Each permit / archive", MEMBER_ID=old)
     release.check(3)
     assert archives(release, "etcd-2")
     no_permit(release)
@@ -235,14 +236,14 @@ def test_permit_archive(follow, refusing_release):
 @pytest.mark.slow
 def test_permit_archive_unreadable(follow, default_release):
     """The head of the WAL is overwritten."""
-    walk, release = follow(TROUBLESHOOTING, default_release.namespace, POD="etcd-2")
+    walk, release = follow(PERMITS, default_release.namespace, POD="etcd-2")
     for wal in volume_of(release, "etcd-2").rglob("*.wal"):
         with open(wal, "r+b") as file:
             file.write(b"\xff" * 512)
     end_pod(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "data-torn")
     assert named(walk, "archive") == "etcd-2"
-    walk.run("Permits / archive, unreadable")
+    walk.run("Each permit / archive, unreadable")
     release.check(3)
     no_permit(release)
 
@@ -251,7 +252,7 @@ def test_permit_archive_unreadable(follow, default_release):
 @pytest.mark.extended
 def test_permit_drop(follow):
     """A removed member's data, and no room beside it: the volume is a small file system of its own, and something else fills it."""
-    walk, release = follow(TROUBLESHOOTING, POD="etcd-2")
+    walk, release = follow(PERMITS, POD="etcd-2")
     install(walk, release)
     release.scale(2)
     node, folder = release.lab.nodes[1], volume_of(release, "etcd-2")
@@ -265,7 +266,7 @@ def test_permit_drop(follow):
     end_pod(release, "etcd-2")
     wait_for_reason(release, "etcd-2", "no-space-to-archive")
     assert named(walk, "drop") == old
-    walk.run("Permits / drop", MEMBER_ID=old)
+    walk.run("Each permit / drop", MEMBER_ID=old)
     release.check(3)
     assert "ballast" in node.run("ls", folder) and "usher-archive" not in node.run("ls", folder)
     no_permit(release)
@@ -274,14 +275,14 @@ def test_permit_drop(follow):
 @pytest.mark.slow
 def test_permit_start(follow, default_release):
     """The notes beside the data say that the volume was another pod's: a person knows better."""
-    walk, release = follow(TROUBLESHOOTING, default_release.namespace, POD="etcd-2")
+    walk, release = follow(PERMITS, default_release.namespace, POD="etcd-2")
     before = release.ids()
     release.scale(0)
     notes = volume_of(release, "etcd-2") / "usher.json"
     notes.write_text(notes.read_text().replace('"slot": "etcd-2"', '"slot": "etcd-7"'))
     release.scale(3, wait=False)
     wait_for_reason(release, "etcd-2", "foreign-slot")
-    walk.run("Permits / start", MEMBER_ID=f"{before['etcd-2']:x}")
+    walk.run("Each permit / start", MEMBER_ID=f"{before['etcd-2']:x}")
     release.check(3)
     assert release.ids() == before
     no_permit(release)
@@ -290,13 +291,13 @@ def test_permit_start(follow, default_release):
 @pytest.mark.slow
 def test_permit_forget_a_cluster(follow, default_release):
     """All volumes are gone; the set record still knows the cluster, so nobody founds another one until a person says so."""
-    walk, release = follow(TROUBLESHOOTING, default_release.namespace, POD="etcd-0")
+    walk, release = follow(PERMITS, default_release.namespace, POD="etcd-0")
     old = release.record()["data"]["cluster-id"]
     release.scale(0)
     release.kubectl("delete", "pvc", "--all")
     release.scale(3, wait=False)
     release.lab.wait(lambda: "permit: forget=" in release.log("etcd-0"), "the permit is offered, now that all came up empty", 120)
-    said = walk.run("Permits / forget", CLUSTER_ID=named(walk, "forget"))
+    said = walk.run("Each permit / forget", CLUSTER_ID=named(walk, "forget"))
     assert said.startswith(old)
     release.check(3)
     assert release.record()["data"]["cluster-id"] != old
@@ -307,13 +308,13 @@ def test_permit_forget_a_cluster(follow, default_release):
 @pytest.mark.extended
 def test_permit_forget_a_claim(follow):
     """A founder claimed the record, and its volume was lost before it founded."""
-    walk, release = follow(TROUBLESHOOTING, POD="etcd-0")
+    walk, release = follow(PERMITS, POD="etcd-0")
     release.lab.helm("install", "etcd", walk.folder / "charts/etcd", "-n", release.namespace, "--set", "replicaCount=0")
     claim = json.dumps({"slot": "etcd-0", "nonce": "0123456789abcdef0123456789abcdef", "time": "2026-01-01T00:00:00Z"})
     release.kubectl("patch", "configmap", "etcd-usher", "--type=merge", "-p", json.dumps({"data": {"claim": claim}}))
     release.scale(3, wait=False)
     wait_for_reason(release, "etcd-0", "claimed-by-other")
-    said = walk.run("Permits / forget, a claim", NONCE=named(walk, "forget"))
+    said = walk.run("Each permit / forget, a claim", NONCE=named(walk, "forget"))
     assert "0123456789abcdef" in said
     release.check(3)
     no_permit(release)
@@ -378,7 +379,7 @@ def test_readme_of_the_manifests(follow, town):
     town.kubectl("delete", "namespace", "etcd", "--wait=false")
 
 
-# -- docs/drop-in-files.md --
+# -- charts/dropins/procedure.md --
 
 SECTIONS = {"bitnami-11-12": "bitnami/etcd 11 and 12", "bitnami-8-10": "bitnami/etcd 8 to 10", "groundhog2k": "groundhog2k/etcd",
             "cloudpirates": "CloudPirates etcd", "kamaji-etcd": "kamaji-etcd", "vcluster": "vcluster", "plain-statefulset": "Your own StatefulSet"}

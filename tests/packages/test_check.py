@@ -287,6 +287,7 @@ def test_the_agent_is_an_input_of_every_suite_and_no_page_is_one_of_the_cluster_
     assert all({"agent/main.c", "Makefile"} <= set(files) for files in inputs.values())
     assert not [path for path in inputs["cluster-1"] if path.endswith(".md")]
     assert all("docs/backup-restore.md" in inputs[name] for name in ("guides", "kube-1", "lint"))
+    assert "CONTRIBUTING.md" in inputs["guides"] and "CHANGELOG.md" not in inputs["guides"]
     assert "tests/cluster/test_guide_machines.py" in inputs["guides-covered"]
 
 

@@ -59,7 +59,7 @@ static void describe_fork(struct scheduled_run *run, const struct location_facts
                  "this is cluster %" PRIx64 " at revision %" PRIu64 "; the location has %zu other histories",
                  facts->cluster.value, facts->revision, histories);
     message_next(&run->warning, "if this cluster should have one of them, restore the location with --from-cluster=ID "
-                                "(docs/troubleshooting.md#whose-history-is-restored). Otherwise set --snapshot-to "
+                                "(docs/backup-histories.md). Otherwise set --snapshot-to "
                                 "(chart: snapshots.to) to a location of its own");
 }
 

@@ -36,12 +36,12 @@ void message_for_owner(const struct set_record *record, const char *set_record, 
         message_seen(out, ". This pod's peer URL is %s, a name in another namespace", peer_urls->url[0]);
         message_next(out, "render the StatefulSet for this namespace, and delete its pods; they then list the choices. "
                           "Do not run `helm upgrade` on a copied release, because that changes the original "
-                          "(docs/disaster-recovery.md, A namespace was copied or restored)");
+                          "(docs/copied-volumes.md)");
         return;
     }
     if (ownership->verdict != OWNERSHIP_FOREIGN)
         message_next(out, "nothing, if a pod with the cluster's data is about to start. Otherwise ");
-    message_next(out, "choose one (docs/disaster-recovery.md, A namespace was copied or restored). For a new cluster "
+    message_next(out, "choose one (docs/copied-volumes.md). For a new cluster "
                       "on empty volumes: ");
     add_patch(out, ownership, set_record, "permit: forget=", has_cluster ? hex : ownership->nonce, "");
     message_next(out, ". To restore a snapshot into it, first set --restore-from and recreate the pods");

@@ -162,7 +162,7 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- $problems = append $problems "tls.caBundle needs tls.client.enabled or tls.peer.enabled" }}
 {{- end }}
 {{- if include "etcd.generatedCertificates" . }}
-{{- $problems = append $problems (printf "tls.caBundle cannot be combined with the certificates of tls.generate. To trust more CAs, add them to ca.crt in the Secret %s-ca (docs/tls.md, \"Rotate the CA\")" (include "etcd.fullname" .)) }}
+{{- $problems = append $problems (printf "tls.caBundle cannot be combined with the certificates of tls.generate. To trust more CAs, add them to ca.crt in the Secret %s-ca (docs/rotate-certificates.md, \"Rotate the CA\")" (include "etcd.fullname" .)) }}
 {{- end }}
 {{- end }}
 {{- if and $v.tls.certManager.commonName $v.tls.client.clientCertAuth (not $v.tls.usher.existingSecret) }}

@@ -108,7 +108,7 @@ covers another Secret where there is no bundle. */}}
 {{- $root := first . }}
 {{- $live := last . }}
 {{- $tls := $root.Values.tls }}
-{{- $advice := "(docs/tls.md, \"Rotate the CA with cert-manager\")" }}
+{{- $advice := "(docs/rotate-certificates.md, \"Rotate the CA with cert-manager\")" }}
 {{- range $which := list "peer" "client" }}
 {{- range $volume := $live.spec.template.spec.volumes }}
 {{- if and (eq .name (printf "%s-tls" $which)) (get $tls $which).enabled (not (include "etcd.isAlone" (list $root $live))) }}

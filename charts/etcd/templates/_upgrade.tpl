@@ -146,7 +146,7 @@ the cluster still has members on the source, and without `join` the NetworkPolic
 {{- range $old }}{{ $isShared = or $isShared (has . (splitList " " $new)) }}{{ end }}
 {{- $isInUse := contains (printf "\"secretName\":%q" $current) (include "etcd.readyPods" (list $root $live)) }}
 {{- if and $old $new (not $isShared) $isInUse (not (include "etcd.isAlone" (list $root $live))) }}
-{{ printf "the Secrets %s and %s have no CA in common, so restarted pods and running pods would reject each other (docs/tls.md, \"Rotate the CA\")" $current $name }}
+{{ printf "the Secrets %s and %s have no CA in common, so restarted pods and running pods would reject each other (docs/rotate-certificates.md, \"Rotate the CA\")" $current $name }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -19,7 +19,7 @@
     X(205, CLAIMED_BY_OTHER, "claimed-by-other", "J16",                                                                \
       "the set record shows that a member with a different volume began to bootstrap the cluster",                     \
       "start that pod with its original volume. If that volume is permanently lost, grant the permit forget=NONCE to " \
-      "bootstrap again (a one-time approval: docs/troubleshooting.md)")                                                \
+      "bootstrap again (a one-time approval: docs/permits.md)")                                                        \
     X(207, VOLUME_HAS_TRACE, "volume-has-trace", "J16",                                                                \
       "not bootstrapping a new cluster: this volume has belonged to a cluster before",                                 \
       "start the members of that cluster. If it is permanently lost, give this pod an empty volume")                   \

@@ -34,7 +34,7 @@
     X(108, FOREIGN_CLUSTER, "foreign-cluster", "G4",                                                                   \
       "etcd is not started: the data on this volume belongs to a different cluster",                                   \
       "attach the correct volume. If you restored this data by hand, write its cluster ID into the set record, the "   \
-      "state named by --set-record. If both clusters hold data, compare them first (docs/disaster-recovery.md)")       \
+      "state named by --set-record. If both clusters hold data, compare them first (docs/copied-volumes.md)")          \
     X(109, FOREIGN_SLOT, "foreign-slot", "G4",                                                                         \
       "etcd is not started: this volume belonged to a different pod or machine",                                       \
       "attach the correct volume, or give this pod or machine its previous name. To use a copy of the data, restore "  \
@@ -46,7 +46,7 @@
     X(185, FOREIGN_RECORD, "foreign-record", "G6",                                                                     \
       "the set record belongs to another namespace or Kubernetes cluster",                                             \
       "choose a new cluster, a restore, a join as another site, or a takeover if the original is permanently gone. "   \
-      "The agent's log has the command for each (docs/disaster-recovery.md)")                                          \
+      "The agent's log has the command for each (docs/copied-volumes.md)")                                             \
     X(186, OWNER_UNPROVEN, "owner-unproven", "G6", "the set record does not name its owner, and may be a copy",        \
       "start a pod that has the cluster's data. If there is none, proceed as for `foreign-record`")                    \
     X(111, CLUSTERS_DISAGREE, "clusters-disagree", "G5",                                                               \
@@ -80,14 +80,14 @@
       "this volume is an outdated copy: it predates members that the set record lists",                                \
       "start those members first. Only if their volumes are permanently lost, grant the permit start=ID to run this "  \
       "copy as a single-member cluster: all newer writes are then lost (a permit is a one-time approval: "             \
-      "docs/troubleshooting.md)")                                                                                      \
+      "docs/permits.md)")                                                                                              \
     X(118, OLDER_THAN_CLUSTER, "older-than-cluster", "J3",                                                             \
       "this volume is an outdated single-member copy: removing its member to rejoin as a new one", NO_REMEDY)          \
     X(119, CLUSTER_IS_OLDER, "cluster-is-older", "J4",                                                                 \
       "the running members have older data than this volume, which is left unchanged",                                 \
       "to keep their data, grant the permit archive=ID (a one-time approval): this pod then rejoins. To keep this "    \
       "data, save it with `etcd-usher snapshot FILE --from-volume`, and restore that file "                            \
-      "(docs/disaster-recovery.md)")                                                                                   \
+      "(docs/copied-volumes.md)")                                                                                      \
     X(120, START_UNSEEN, "start-unseen", "J1",                                                                         \
       "no quorum is reachable: starting etcd on its existing data so that the cluster can recover", NO_REMEDY)         \
     X(121, DEAD_DATA_WAITS, "dead-data-waits", "J2",                                                                   \
@@ -101,7 +101,7 @@
     X(183, DUPLICATE_MEMBER, "duplicate-member", "Orders",                                                             \
       "separate etcds run with the same cluster ID and member ID",                                                     \
       "choose the one whose data you keep. Stop etcd and the agent on all the others, move their data directories "    \
-      "to another place, and then start them with empty ones (docs/disaster-recovery.md)")                             \
+      "to another place, and then start them with empty ones (docs/copied-volumes.md)")                                \
     X(124, COPY_CONNECTED_WAIT, "copy-connected-wait", "J3",                                                           \
       "a voter reports this member as connected although the local etcd is down",                                      \
       NO_ACTION("nothing: the agent keeps checking for 10 s"))                                                         \

@@ -27,12 +27,12 @@
     X(146, LOST_UNPROVEN, "lost-unproven", "J14",                                                                      \
       "this volume is empty, and the agent cannot confirm that this pod's previous member is down",                    \
       "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and "  \
-      "rejoin (a one-time approval: docs/troubleshooting.md)")                                                         \
+      "rejoin (a one-time approval: docs/permits.md)")                                                                 \
     X(147, LOST_REFUSED, "lost-refused", "J13",                                                                        \
       "this volume is empty, and replacing this pod's previous member requires approval",                              \
       "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and "  \
       "rejoin (a one-time "                                                                                            \
-      "approval: docs/troubleshooting.md). With a set record, --lost-data=replace does this automatically")            \
+      "approval: docs/permits.md). With a set record, --lost-data=replace does this automatically")                    \
     X(148, TWO_ENTRIES, "two-entries", "-", "two members match this pod, by peer URL or by the ID in the set record",  \
       "check `etcdctl member list`, and remove the wrong member by its ID")                                            \
     X(149, NO_QUORUM_WAIT, "no-quorum-wait", "J15", "cannot join: the cluster responds, but has no quorum",            \

@@ -78,7 +78,7 @@
       "no reachable agent reports a volume with data of this cluster",                                                 \
       "start the pods or machines that still have data, wait 10 s, and run the command again. Pods that report "       \
       "foreign-cluster or forgotten-cluster still have their data "                                                    \
-      "(docs/disaster-recovery.md#volumes-of-two-clusters-in-one-statefulset). If a pod reports damaged or "           \
+      "(docs/copied-volumes.md#volumes-of-two-clusters-in-one-statefulset). If a pod reports damaged or "              \
       "unreadable data, run `etcd-usher replay-wal` there. Only if no volume is left, restore the last snapshot "      \
       "(docs/restore.md)")                                                                                             \
     X(974, RESCUE_UNREAD, "rescue-unread", "Orders",                                                                   \

@@ -41,14 +41,14 @@
     X(1224, STORE_TWO_WRITERS, "snapshot-two-writers", "Snapshots", "two clusters write to the same backup location",  \
       "if this cluster is a reinstall, the other's backups have the earlier data: restore them if you need it. "       \
       "Let only production use the location (chart: snapshots.to), and then move the other cluster's files out "       \
-      "(docs/troubleshooting.md, End a fork)")                                                                         \
+      "(docs/backup-histories.md#end-a-fork)")                                                                         \
     X(1225, STORE_LOST, "snapshot-missing", "Snapshots", "the backup location lacks backups that were saved to it",    \
       "the agent takes a new snapshot. Find out what has deleted the files, such as a lifecycle rule that is shorter " \
       "than the backup interval")                                                                                      \
     X(1226, STORE_UNRESTORABLE, "backup-not-restorable", "Snapshots",                                                  \
       "a restore from the backup location would not give this cluster's newest data",                                  \
       "for a gap, take a snapshot. Otherwise set another location (chart: snapshots.to), and keep this one: it may "   \
-      "have writes that the cluster lost (docs/disaster-recovery.md, A backup has two histories)")                     \
+      "have writes that the cluster lost (docs/backup-histories.md#a-backup-has-two-histories)")                       \
     X(1227, STORE_NOT_PRUNED, "retention-failed", "Snapshots", "not all old backups were deleted",                     \
       "correct the error that the message reports. The next snapshot continues the deletion")                          \
     X(1228, STORE_OLD_NAME, "from-cluster-outdated", "Snapshots",                                                      \

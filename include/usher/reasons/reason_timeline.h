@@ -13,4 +13,4 @@
     X(1623, TIMELINE_DIVERGED, "backup-diverged", "Snapshots",                                                         \
       "the backup has two histories of one cluster, as after a start from older volumes",                              \
       "give the full name of a snapshot, without a target, to restore it alone. Or move the snapshots and segments "   \
-      "of one history out of the location (docs/disaster-recovery.md, A backup has two histories)")
+      "of one history out of the location (docs/backup-histories.md#a-backup-has-two-histories)")

@@ -33,7 +33,7 @@
       "restart every member with the older version, which completes the downgrade. If a member is lost, it cannot "    \
       "complete: run `etcdctl downgrade cancel`, let this pod join, and enable the downgrade again")                   \
     X(195, DATA_DAMAGED, "data-damaged", "H1", "this member's data is corrupt, and etcd is not running",               \
-      "grant the permit archive=ID (a one-time approval: docs/troubleshooting.md): the agent then archives the data, " \
+      "grant the permit archive=ID (a one-time approval: docs/permits.md): the agent then archives the data, "         \
       "and this pod rejoins and copies the data from the other members")                                               \
     X(196, DATA_DAMAGED_WAIT, "data-damaged-wait", "H1",                                                               \
       "this member's data is damaged, and it cannot be replaced because no quorum is reachable",                       \
@@ -48,7 +48,7 @@
       "etcd is not running, although the agent found no corruption in its data",                                       \
       "read etcd's log and correct the error that it reports, such as a flag, a file, the version or a full volume. "  \
       "If the log says that tocommit is out of range, this volume has lost committed entries: grant the permit "       \
-      "archive=ID to archive the data and rejoin (a one-time approval: docs/troubleshooting.md)")                      \
+      "archive=ID to archive the data and rejoin (a one-time approval: docs/permits.md)")                              \
     X(199, ETCD_ENDS, "etcd-ends", "H1",                                                                               \
       "etcd fails to start, and the cluster may need this member's data to regain its quorum",                         \
       "read etcd's log and correct the error that it reports, such as a flag, a file, the version or a full volume. "  \

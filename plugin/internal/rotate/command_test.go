@@ -89,7 +89,7 @@ type failure struct {
 
 func TestThePodsRestartOnlyAfterASuccessfulJob(t *testing.T) {
 	for name, test := range map[string]failure{
-		"no CronJob":         {"get cronjob", fake.Absent, cli.Refused, "docs/rotate-manually.md"},
+		"no CronJob":         {"get cronjob", fake.Absent, cli.Refused, "docs/rotate-certificates.md"},
 		"an unread CronJob":  {"get cronjob", fake.Forbidden, cli.Failed, "cannot read the CronJob"},
 		"an unread rollout":  {"get statefulset", fake.Unreachable, cli.Failed, "cannot read the StatefulSet"},
 		"no Job":             {createJob, fake.Forbidden, cli.Failed, "cannot create the Job"},

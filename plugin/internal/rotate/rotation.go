@@ -38,7 +38,8 @@ func (r *rotation) find(ctx context.Context) (err error) {
 	}
 	_, err = r.readCronJob(ctx)
 	if errors.Is(err, kubectl.ErrNotFound) {
-		return cli.Refusef("%s has no Secrets that charts/etcd has generated. Follow docs/rotate-manually.md. %s", r.target.Set, r.State())
+		return cli.Refusef("%s has no Secrets that charts/etcd has generated. Replace the CA (docs/rotate-certificates.md) "+
+			"or root's password (docs/security.md) by hand. %s", r.target.Set, r.State())
 	}
 	if err != nil {
 		return r.unreadableCronJob()

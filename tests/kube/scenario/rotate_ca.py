@@ -1,4 +1,4 @@
-"""The step `rotate-ca` (docs/tls.md, "Rotate the CA")."""
+"""The step `rotate-ca` (docs/rotate-certificates.md, "Rotate the CA")."""
 import socket
 import ssl
 
@@ -12,7 +12,7 @@ CLIENT_PORT, PEER_PORT = 2379, 2380
 def rotate_ca(scenario):
     """Afterwards, no member presents a certificate of the old CA, and no member accepts one."""
     site = scenario.site
-    walk, old_ca = site.walk("docs/tls.md"), site.secret("ca", "ca.crt")
+    walk, old_ca = site.walk("docs/rotate-certificates.md"), site.secret("ca", "ca.crt")
     walk.run("Rotate the CA / Trust a new CA", answer="y")
     new_ca = site.secret("ca", "next.crt")
     old_peer = as_peer(site, new_ca)
