@@ -98,16 +98,18 @@ const struct command command_table[] = {
     {.name = "explain",
      .run = command_explain,
      .group = inspect,
-     .summary = "explain a reason from a log line, event or metric",
+     .summary = "explain a reason, an alert or an error of etcd",
      .description =
-         "Print what a reason means and what to do about it. REASON is its name or number, or the name of an event or "
-         "a preflight "
-         "check. Given FILE, the facts.json "
-         "of a pod's plan directory (- for standard input), print the join decision that follows from those facts.",
+         "Print what a reason means and what to do about it. REASON is its name or number, or the name of an "
+         "event, an alert or a preflight check. LINE is an error of etcd, as a log or a client shows it. "
+         "FILE (- for standard input) is such a log, or the facts.json of a pod's plan directory. For "
+         "facts, print the join decision that follows from them.",
      .usage = "REASON\n"
+              "LINE\n"
               "FILE\n"
               "--reasons",
      .examples = "etcd-usher explain voter-away\n"
+                 "etcd-usher explain 'etcdserver: request timed out'\n"
                  "# Why is this pod waiting?\n"
                  "etcd-usher explain /run/etcd-usher/facts.json",
      .flags = "--reasons  print all reasons as a Markdown table"},

@@ -1,17 +1,21 @@
 /* `etcd-usher explain FILE` prints the join decision and its reason for saved facts, without side effects. `explain
- * REASON` describes one reason, event, alert or preflight check, and `explain --reasons` prints the table of all. */
+ * REASON` describes one reason, event, alert or preflight check, and `explain --reasons` prints the table of all.
+ * Any other text, and any other file, is searched for etcd's own errors. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "alerts.h"
+#include "etcd_errors.h"
 #include "usher/cli/command.h"
 #include "usher/explain/entry_points.h"
 #include "usher/member/join/facts_json.h"
 #include "usher/member/messages/message.h"
 #include "usher/migrate/rules/preflight_findings.h"
 #include "usher/util/typed_text.h"
+
+#define ERROR_TABLE "docs/troubleshooting.md#errors-of-etcd"
 
 enum { FACTS_FILE_BYTES = 4 * 1024 * 1024 };
 
@@ -198,10 +202,15 @@ static enum usher_exit explain_file(const char *path)
 
     if (storage == NULL || facts == NULL) {
         usher_error_set(&err, "out of memory");
-    } else if (read_facts(path, &text, &err) == TEXT_FILE_READ &&
-               facts_json_read(bounded_text_c(&text), text.length_bytes, storage, facts, &err)) {
+    } else if (read_facts(path, &text, &err) != TEXT_FILE_READ) {
+        /* `err` has the cause */
+    } else if (facts_json_read(bounded_text_c(&text), text.length_bytes, storage, facts, &err)) {
         print_decision(facts);
         exit_code = USHER_EXIT_DONE;
+    } else if (explain_etcd_errors(text.data)) {
+        exit_code = USHER_EXIT_DONE;
+    } else {
+        usher_error_next(&err, "if this is etcd's log, it has none of the errors in " ERROR_TABLE);
     }
     if (exit_code != USHER_EXIT_DONE)
         fprintf(stderr, "etcd-usher explain: %s: %s\n", path, err.text);
@@ -211,13 +220,31 @@ static enum usher_exit explain_file(const char *path)
     return exit_code;
 }
 
+/* The shell splits a line that was pasted without quotes. */
+static bool explain_pasted_line(int argc, char *argv[])
+{
+    struct bounded_text line = {.max_bytes = FACTS_FILE_BYTES};
+    bool is_known = true;
+
+    for (int i = 1; i < argc && is_known; i++)
+        is_known = bounded_text_printf(&line, "%s ", argv[i]);
+    is_known = is_known && explain_etcd_errors(line.data);
+    bounded_text_done(&line);
+    return is_known;
+}
+
 enum usher_exit command_explain(const struct command *command, int argc, char *argv[])
 {
+    bool is_file = argc == 2 && (strcmp(argv[1], "-") == 0 || access(argv[1], F_OK) == 0);
+
     if (argc == 2 && strcmp(argv[1], "--reasons") == 0)
         return print_reasons();
-    if (argc == 2 && access(argv[1], F_OK) != 0 && explain_name(argv[1]))
+    if (argc < 2 || (argv[1][0] == '-' && argv[1][1] != '\0'))
+        return help_usage_error(command);
+    if (!is_file && ((argc == 2 && explain_name(argv[1])) || explain_pasted_line(argc, argv)))
         return USHER_EXIT_DONE;
-    if (argc == 2 && (argv[1][0] != '-' || argv[1][1] == '\0'))
+    if (is_file || (argc == 2 && strchr(argv[1], ' ') == NULL))
         return explain_file(argv[1]);
-    return help_usage_error(command);
+    fputs("etcd-usher explain: this is no file, and has none of the errors in " ERROR_TABLE "\n", stderr);
+    return USHER_EXIT_USAGE;
 }

@@ -134,6 +134,7 @@ def test_looking_and_alerts(follow):
     assert "readyz check passed" in walk.run("First steps / Look at one pod", wait_s=60)
     assert "decision: " in walk.run("First steps / Replay the start decision")
     assert release.record()["data"]["cluster-id"] in walk.run("First steps / Read the set record")
+    assert "may still have been applied" in walk.run("Errors of etcd / Look up an error")
     follow(RECOVERY, release.namespace)[0].run("Verify data consistency")
     follow("docs/scaling.md", release.namespace)[0].run("When a member is removed")
     follow("docs/security.md", release.namespace)[0].run("RBAC")

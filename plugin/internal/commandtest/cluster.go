@@ -64,6 +64,8 @@ type rule struct {
 // Cluster is kubectl. It answers from rules, and records the calls. A change succeeds without a rule, and has no
 // effect. A read or an `exec` without a rule fails the test.
 type Cluster struct {
+	Input string // the command's standard input
+
 	mutex      sync.Mutex
 	rules      []rule
 	calls      []Call

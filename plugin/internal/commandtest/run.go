@@ -35,7 +35,7 @@ func (c *Cluster) Run(t *testing.T, describe func(*command.Env) *command.Command
 	outcome := Outcome{t: t}
 	c.calls = nil
 	synctest.Test(t, func(t *testing.T) {
-		env := command.NewEnv(cli.Streams{In: strings.NewReader(""), Out: &out, Err: &errorText})
+		env := command.NewEnv(cli.Streams{In: strings.NewReader(c.Input), Out: &out, Err: &errorText})
 		env.Kubectl.Fake = c.kubectl
 		tested := describe(env)
 		c.makeInterruptible(env, tested)

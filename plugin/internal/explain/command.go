@@ -4,6 +4,7 @@ package explain
 import (
 	"context"
 	"errors"
+	"io"
 	"regexp"
 	"strings"
 
@@ -16,19 +17,27 @@ import (
 )
 
 const help = `usage: kubectl usher explain NAME [-n NAMESPACE] [FLAGS]
+       kubectl usher explain LINE | -
 
 Prints what NAME means, and what to do about it. NAME is a reason from a log line, a metric or
 ` + "`status`" + `, or the name of an alert, an event or a preflight check. Changes nothing.
 If no agent responds, the plugin explains reasons and alerts from its own copy.
 
+LINE is an error of etcd, as a log or a client shows it. With -, the plugin reads a log from
+standard input. It sends neither to the cluster.
+
 examples:
   kubectl usher explain voter-away -n prod
   kubectl usher explain EtcdNoFaultTolerance -n prod
+  kubectl usher explain 'etcdserver: request timed out'
+  kubectl logs etcd-0 -c etcd --tail=1000 | kubectl usher explain -
 `
 
 const (
 	otherSources  = "docs/reasons.md lists all reasons, and docs/monitoring.md all alerts."
+	errorTable    = "docs/troubleshooting.md#errors-of-etcd"
 	maxErrorBytes = 64 << 10
+	maxLogBytes   = 4 << 20
 )
 
 // The agent would read any other word as a flag, or as the path of a file.
@@ -50,7 +59,7 @@ func Command(env *command.Env) *command.Command {
 	e := &explain{Env: env, selection: site.Selection{Env: env, OutageAdvice: otherSources}}
 	return &command.Command{
 		Name:    "explain",
-		Summary: "explain a reason or an alert, and what to do about it",
+		Summary: "explain a reason, an alert or an error of etcd",
 		Help:    help,
 		Groups:  []command.Group{e.selection.Flags(site.OnlySet), env.OutputFlags()},
 		Operand: command.OneOperand("NAME"),
@@ -59,22 +68,54 @@ func Command(env *command.Env) *command.Command {
 }
 
 func (e *explain) run(ctx context.Context, operands []string) error {
-	if len(operands) != 1 {
-		return cli.Usagef("explain takes one name, such as voter-away or EtcdNoFaultTolerance.")
+	if len(operands) == 0 {
+		return cli.Usagef("explain takes one name, such as voter-away or EtcdNoFaultTolerance, or an error of etcd.")
 	}
-	name := operands[0]
-	if !validName.MatchString(name) {
-		return cli.Usagef("\"%s\" is not the name of a reason or an alert.", name)
+	input := strings.Join(operands, " ") // the shell splits a line that was pasted without quotes
+	isLog := input == "-"
+	var err error
+	if isLog {
+		if input, err = e.readLog(ctx); err != nil {
+			return err
+		}
 	}
-	text, err := e.explanation(ctx, name)
-	if err != nil {
+	found, err := etcdErrorsIn(input)
+	switch {
+	case err != nil:
 		return err
+	case len(found) > 0:
+		e.print(found[0].Texts[0], describe(found))
+		return nil
+	case isLog || strings.Contains(input, " "):
+		return cli.Exitf(cli.Usage, "this has none of the errors of etcd in %s. `kubectl usher status` shows the state of the cluster.", errorTable)
+	case !validName.MatchString(input):
+		return cli.Usagef("\"%s\" is not the name of a reason or an alert.", input)
 	}
+	text, err := e.explanation(ctx, input)
+	if err == nil {
+		e.print(input, text)
+	}
+	return err
+}
+
+func (e *explain) print(name, text string) {
 	e.SetResult(result{OK: true, Name: name, Text: strings.ReplaceAll(text, "\n", " ")})
 	if !e.JSON {
 		e.Say(text)
 	}
-	return nil
+}
+
+func (e *explain) readLog(ctx context.Context) (string, error) {
+	log, err := cli.Await(ctx, func() ([]byte, error) { return io.ReadAll(io.LimitReader(e.In(), maxLogBytes+1)) })
+	switch {
+	case ctx.Err() != nil:
+		return "", ctx.Err()
+	case err != nil:
+		return "", cli.Failf("cannot read standard input: %v.", err)
+	case len(log) > maxLogBytes:
+		return "", cli.Exitf(cli.Usage, "the log is longer than %d MiB. Shorten it, as with `kubectl logs --tail=1000`.", maxLogBytes>>20)
+	}
+	return string(log), nil
 }
 
 // explanation holds back kubectl's errors, because they do not matter if the plugin's own copy has the name.

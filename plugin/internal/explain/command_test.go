@@ -61,3 +61,48 @@ func TestTheOwnCopyIsUsedOnlyIfNoAgentResponds(t *testing.T) {
 		})
 	}
 }
+
+func TestALineCountsForItsMostSpecificError(t *testing.T) {
+	for log, want := range map[string]string{
+		"Error: etcdserver: mvcc: database space exceeded":                        "database space exceeded",
+		`{"msg":"apply request took too long","error":"database space exceeded"}`: "database space exceeded",
+		"REQUEST CLUSTER ID MISMATCH":                                             "cluster ID mismatch",
+		"slow fdatasync\r\nleader changed\r\napply request took too long\r\n":     "leader changed, took too long",
+		"open /var/lib/etcd: permission denied":                                   "",
+		"":                                                                        "",
+	} {
+		found, err := etcdErrorsIn(log)
+		var names []string
+		for _, each := range found {
+			names = append(names, each.Texts[0])
+		}
+		if got := strings.Join(names, ", "); got != want || err != nil {
+			t.Errorf("%q gives %q, %v", log, got, err)
+		}
+	}
+}
+
+func TestAPastedLineStaysOnThisMachine(t *testing.T) {
+	for words, test := range map[string]struct {
+		input string
+		code  cli.Code
+		text  string
+	}{
+		"etcdserver: request timed out hunter2": {"", cli.Success, "may still have been applied"},
+		"OOMKilled":                             {"", cli.Success, "resources.limits.memory"},
+		"an unknown error hunter2":              {"", cli.Usage, errorTable},
+		"-":                                     {"hunter2\ninvalid auth token hunter2\n", cli.Success, "log in again"},
+		"- -n empty":                            {"", cli.Usage, errorTable},
+		"- -n long":                             {strings.Repeat("x", maxLogBytes+1), cli.Usage, "--tail"},
+	} {
+		t.Run(words, func(t *testing.T) {
+			c := fake.New()
+			c.Input = test.input
+			done := c.Run(t, Command, words)
+			done.Expect(test.code, test.text)
+			if len(done.Calls) > 0 || strings.Contains(done.Out+done.Err, "hunter2") {
+				t.Errorf("the calls are %v, and the output is %s%s", done.Calls, done.Out, done.Err)
+			}
+		})
+	}
+}

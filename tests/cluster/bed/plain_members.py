@@ -13,15 +13,16 @@ class PlainMember:
     def __init__(self, bed, name, number):
         self.bed, self.name, self.ip = bed, name, bed.address(200 + number)
         self.client, self.peer = f"{self.ip}:2379", f"http://{self.ip}:2380"
-        self.advertised = self.client
+        self.advertised, self.data = self.client, bed.folder / name
         self.etcd, self.version = None, bed.version
 
-    def start(self, cluster):
-        self.etcd = Process([self.bed.etcd_of(self.version), f"--name={self.name}", f"--data-dir={self.bed.folder / self.name}",
+    def start(self, cluster, state="new"):
+        self.etcd = Process([self.bed.etcd_of(self.version), f"--name={self.name}", f"--data-dir={self.data}",
                              f"--listen-peer-urls={self.peer}", f"--initial-advertise-peer-urls={self.peer}",
                              f"--listen-client-urls=http://{self.client}", f"--advertise-client-urls=http://{self.advertised}",
-                             f"--initial-cluster={cluster}", "--heartbeat-interval=100", "--election-timeout=500"],
+                             f"--initial-cluster={cluster}", f"--initial-cluster-state={state}", "--heartbeat-interval=100", "--election-timeout=500"],
                             self.bed.folder / f"{self.name}.log", {})
+        return self
 
     def status(self):
         return call(self.client, f"{GATEWAYS.get(self.version, '/v3')}/maintenance/status")

@@ -81,6 +81,7 @@ static void errors_are_reported_with_a_remedy(void **state)
         {"install", "@/file", USHER_EXIT_FAILED, "/file is not a directory"},
         {"explain", "", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
         {"explain", "--reason", USHER_EXIT_USAGE, "usage: etcd-usher explain"},
+        {"explain", "an unknown error", USHER_EXIT_USAGE, "none of the errors in docs/troubleshooting.md"},
         {"explain", "@/none.json", USHER_EXIT_USAGE, "/none.json: no such file"},
         {"explain", "@", USHER_EXIT_USAGE, "is not a regular file"},
         {"explain", "@/file", USHER_EXIT_USAGE, "/file: invalid facts file: '[' or '{' expected near 'no' (line 1)"},
