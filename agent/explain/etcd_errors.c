@@ -106,7 +106,7 @@ static const struct etcd_error {
              "still have been applied"},
     {.texts = {"took too long", "slow fdatasync"},
      .cause = "the member's disk is slow, it lacks CPU time, or a request reads very many keys",
-     .agent = "warns of a slow disk. With usher.leaderDisk=fast, it also moves the leadership away from it",
+     .agent = "warns of a slow disk. If usher.leaderDisk is fast, it also moves the leadership to another member",
      .next = "if `kubectl usher status` warns of a disk, follow docs/monitoring.md#etcddiskslow. Otherwise check "
              "etcd's CPU limit, and the request that the line names"},
     {.texts = {"context deadline exceeded"},

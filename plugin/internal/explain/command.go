@@ -30,7 +30,7 @@ examples:
   kubectl usher explain voter-away -n prod
   kubectl usher explain EtcdNoFaultTolerance -n prod
   kubectl usher explain 'etcdserver: request timed out'
-  kubectl logs etcd-0 -c etcd --tail=1000 | kubectl usher explain -
+  kubectl logs etcd-0 -c etcd | kubectl usher explain -
 `
 
 const (
