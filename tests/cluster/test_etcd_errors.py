@@ -294,6 +294,7 @@ def test_the_errors_of_authentication(bed, secret, root_logs_in):
     wait_for_shop(pod.start_and_wait())
 
     def log_in():
+        client.HEADERS_OF.clear()  # etcd 3.4 refuses a login that carries an invalid token
         token = post(pod.client, "/v3/auth/authenticate", {"name": "shop", "password": SHOP["password"]}, 30)["token"]
         client.HEADERS_OF[pod.client] = {"Authorization": token}
     assert errors_in(etcdctl(pod.client, "get", "/shop/a").stderr) == ["user name is empty"]
