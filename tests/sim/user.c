@@ -110,7 +110,8 @@ void user_reads(int slot, const char *text)
         return;
     }
     /* The message offers several remedies, and only the user knows whether this is a copy. */
-    if (strstr(text, "A namespace was copied or restored") != NULL) {
+    if (strstr(text, reason_sentence(REASON_FOREIGN_RECORD)) != NULL ||
+        strstr(text, reason_sentence(REASON_OWNER_UNPROVEN)) != NULL) {
         find(slot, text, VERB_OWNER, "{owner: ", ",}\n");
         return;
     }
