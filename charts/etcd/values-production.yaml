@@ -1,4 +1,4 @@
-# The production configuration. Start your values file as a copy of it, and add your image, backups, users and alerts (docs/production.md).
+# The production configuration. values-checklist.yaml adds your image, backups, users and alerts to it (docs/production.md).
 tls:
   generate: true   # or install with tls.certManager.enabled
   client: {enabled: true}

@@ -19,7 +19,7 @@ from bed import Bed  # noqa: E402
 from bed.selection import pytest_configure  # noqa: E402, F401 (registers the markers of imported cluster tests)
 from dropin_charts import CHARTS_USED  # noqa: E402
 from migration_sites import Sites  # noqa: E402
-from notes_template import NOTES  # noqa: E402
+from notes_template import NOTES, unwrapped  # noqa: E402
 
 
 def pytest_terminal_summary(terminalreporter):
@@ -77,11 +77,17 @@ def namespace(api, request):
 
 
 @pytest.fixture
-def notes(tmp_path):
-    """notes(*flags) returns the chart's rendered NOTES.txt."""
+def chart_with_notes(tmp_path):
+    """A copy of the chart that renders its NOTES.txt as an object."""
     chart = shutil.copytree(charts.CHART, tmp_path / "etcd")
     (chart / "templates" / "notes.yaml").write_text(NOTES % (chart / "templates" / "NOTES.txt").read_text())
-    return lambda *words: charts.only(charts.objects(*words, chart=str(chart)), "Notes")["text"]
+    return str(chart)
+
+
+@pytest.fixture
+def notes(chart_with_notes):
+    """notes(*flags) returns the chart's rendered notes, with each paragraph on one line."""
+    return lambda *words: unwrapped(charts.only(charts.objects(*words, chart=chart_with_notes), "Notes")["text"])
 
 
 @pytest.fixture

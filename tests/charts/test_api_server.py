@@ -133,7 +133,7 @@ def test_the_notes_commands_are_commands(api, namespace):
     helm(api, "uninstall", "etcd", "-n", namespace)
     notes = helm(api, "install", "etcd", charts.CHART, "-n", namespace).partition("NOTES:")[2]
     lines = [line.strip() for line in notes.splitlines() if line.startswith("  kubectl ")]
-    assert len(lines) >= 6
+    assert len(lines) >= 5
     env = dict(os.environ, KUBECONFIG=str(api.kubeconfig), PATH=f"{api.bin}:{os.environ['PATH']}")
     for line in lines:
         if " exec " in line or " logs " in line or " rollout " in line or " run " in line:

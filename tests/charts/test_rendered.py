@@ -493,7 +493,7 @@ def test_monitors(rendered):
     ("tls.certManager.enabled=true,tls.caBundle.configMap=trust", "configmap trust -o jsonpath='{.data.ca\\.crt}'")])
 def test_the_notes_and_the_job_take_the_ca_that_the_members_trust(notes, values, source):
     words = ("--set", f"tls.client.enabled=true,{values}")
-    assert f"\n\n  kubectl -n default get {source} >ca.crt\n" in notes(*words)
+    assert f"\n  kubectl -n default get {source} >ca.crt\n" in notes(*words)
     job = charts.only(charts.objects(*words, "--set", "tls.publishCa=true"), "Job")
     assert f'"name":"{source.split()[1]}"' in job["spec"]["template"]["spec"]["containers"][0]["args"][-1]
 
@@ -501,9 +501,9 @@ def test_the_notes_and_the_job_take_the_ca_that_the_members_trust(notes, values,
 def test_notes_say_what_to_type_next(notes):
     text = notes("--set", "replicaCount=3")
     for line in ("kubectl -n default rollout status statefulset/etcd", "helm -n default test etcd --logs",
-                 "kubectl -n default exec etcd-0 -c etcd -- etcdctl member list -w table", "kubectl -n default scale statefulset/etcd --replicas=5",
+                 "kubectl -n default scale statefulset/etcd --replicas=5",
                  "http://etcd.default.svc.cluster.local:2379", "kubectl -n default logs etcd-0 -c usher\n",
-                 "logs etcd-test --all-containers", "No backups are scheduled", "kubectl usher"):
+                 "No backups are scheduled", "kubectl usher"):
         assert line in text
     assert "forget=" not in text
     assert "WARNING" not in notes("--set", "autoCompaction.retention=1h,usher.image.repository=YOUR/etcd-usher")
@@ -517,14 +517,12 @@ def test_notes_say_what_to_type_next(notes):
     ("usher.api=false,usher.leave=always,usher.bootstrap=once:etcd-0", "WARNING: usher.bootstrap is once:etcd-0"),
     ("usher.mode=plain", "logs etcd-0 -c usher-init"),
     ("join.endpoints={http://west:2379}", "3 members join the cluster at http://west:2379"),
-    ("ordinals.start=3", "exec etcd-3 -c etcd"),
+    ("ordinals.start=3", "exec etcd-3 -c usher"),
     ("auth.enabled=true,auth.existingSecret=s", "upgrade with auth.autoEnable=true"),
     ("replicaCount=3", "WARNING: auto-compaction is off"),
     ("replicaCount=3", "is not published"),
     ("replicaCount=3", "etcd-usher status --output=table"),
     ("join.endpoints={http://west:2379}", "run `kubectl usher migrate"),
-    ("tls.client.enabled=true,tls.client.existingSecret=s,tls.client.clientCertAuth=true",
-     "--cacert=/etc/etcd/tls/client/ca.crt --cert=/etc/etcd/tls/client/tls.crt --key=/etc/etcd/tls/client/tls.key member list"),
 ])
 def test_notes_say_what_is_special(notes, values, expected):
     assert expected in notes("--set", values)

@@ -118,7 +118,7 @@ def test_volumes_change_only_with_a_new_statefulset(running):
     running.install("persistence.size=0.5Gi,persistence.storageClass=-", replicas=0)
     assert not running.upgrade("persistence.size=512Mi")
     assert "Grow the volumes" in running.upgrade("persistence.size=1G")
-    assert "Change the storage class" in running.upgrade("persistence.size=512M")
+    assert "set persistence.size=512Mi" in running.upgrade("persistence.size=512M")
     assert "Change the storage class" in running.upgrade("persistence.storageClass=fast")
     running.kubectl("delete", "statefulset", "etcd", "--cascade=orphan")
     assert not running.upgrade("persistence.size=1G,persistence.storageClass=fast")

@@ -18,17 +18,10 @@ def start(town, namespace, folder, values=""):
     town.kubectl("label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
     walk = guides.Walk(GUIDE, folder, guides.kubeconfig(folder / "kubeconfig", namespace, town=town), {"APP_NAMESPACE": "default"})
     walk.env["PATH"] = f"{PLUGIN.parent}:{walk.env['PATH']}"
-    notes = type_line(walk, f"helm install etcd charts/etcd {IMAGE} {values}")
+    type_line(walk, f"helm install etcd charts/etcd {IMAGE} {values}")
     walk.save_values()
     release = Release(town, namespace).wait_ready(3)
-    run_client_pod(walk, notes)
     return walk, release
-
-
-def run_client_pod(walk, notes):
-    line, = [line for line in notes.splitlines() if " run etcd-client " in line]
-    assert "is healthy" in type_line(walk, line)
-    return line
 
 
 def secret(release, name):
@@ -71,7 +64,7 @@ def test_from_a_default_install(town, namespace, tmp_path):
 
 def test_from_the_production_values(town, namespace, tmp_path):
     walk, release = start(town, namespace, tmp_path, "-f charts/etcd/values-production.yaml")
-    assert "etcd-user-shop" in run_client_pod(walk, walk.run("1. Add the user"))
+    assert "etcd-user-shop" in walk.run("1. Add the user")
     walk.run("3. Give the Secret to the application")
     walk.run("3. Give the Secret to the application / Check the limits")
     walk.run("Get the CA certificate")

@@ -24,7 +24,7 @@ def test_install_upgrade_and_reinstall(town, namespace, tmp_path):
     release.wait_ready(3)
     print(f"three members were ready after {time.monotonic() - began:.0f} s")
     lines = [line for line in notes.splitlines() if line.startswith(("  kubectl ", "  helm ")) and " scale " not in line and " patch " not in line]
-    assert len(lines) >= 7, notes
+    assert len(lines) >= 6, notes
     for line in lines:
         type_line(walk, line)
     assert "refuses clients without credentials" in release.log("etcd-test", "auth")

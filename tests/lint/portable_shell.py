@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """portable_shell.py FILE...: reports constructs that fail on macOS, which has bash 3.2 and BSD tools, and then exits with 1.
 
-In Markdown it checks the sh blocks and the inline code. In a chart's NOTES.txt it checks the indented lines.
+In Markdown it checks the sh blocks and the inline code. In the templates of a chart's notes it checks the indented lines.
 """
 import re
 import sys
@@ -23,7 +23,7 @@ def documented_commands(path, text):
     """Yields (line number, command)."""
     fence = None
     for number, line in enumerate(text.splitlines(), 1):
-        if path.endswith(".txt"):
+        if path.endswith(".tpl"):
             yield number, re.sub(r"\{\{.*?\}\}", "", line) if line.startswith("  ") else ""
         elif line.lstrip().startswith("```"):
             fence = line.strip()[3:] if fence is None else None
@@ -35,7 +35,7 @@ def documented_commands(path, text):
 
 def problems(path, text):
     """Yields (line number, problem)."""
-    is_document = path.endswith((".md", ".txt"))
+    is_document = path.endswith((".md", ".tpl"))
     for number, line in documented_commands(path, text) if is_document else enumerate(text.splitlines(), 1):
         code = re.sub(r"(^|\s)# .*", "", line)
         yield from ((number, problem) for problem, pattern in PATTERNS.items() if re.search(pattern, code))

@@ -83,7 +83,7 @@ def test_ctrl_c_ends_a_kubectl_in_the_background(user_with, line, blocked_call):
     ("sed -i 's/a/b/' f", False), ("sed -E -i 's/a/b/' f", False), (r"sed -i.bak '/a\|b/d' f", False), ("sha256sum f", False), ("a | base64 -w0", False),
     ("a | xargs -r b", False), ("stat -c %s f", False), ("a && timeout 5 b", False), ("sed -i.bak 's/a/b/' f", True), ("a | base64 -d", True)])
 def test_the_portability_rule_reads_documented_commands(tmp_path, command, is_portable):
-    page, notes = tmp_path / "page.md", tmp_path / "NOTES.txt"
+    page, notes = tmp_path / "page.md", tmp_path / "_notes.tpl"
     page.write_text(f"Run `{command}`.\n```sh\n{command}\n```\n```text\n{command}\n```\n{command}\n")
     notes.write_text(f"{command}\n  {command}\n")
     out = subprocess.run([ROOT / "tests/lint/portable_shell.py", page, notes], capture_output=True, text=True).stdout

@@ -87,7 +87,7 @@ def test_a_pulled_chart_names_the_old_image_only_in_its_warning(published, tmp_p
     assert (tmp_path / name).read_bytes() == (published.files / name).read_bytes()
     with tarfile.open(tmp_path / name) as archive:
         found = [entry.name for entry in archive if CHECKOUT_IMAGE.encode() in archive.extractfile(entry).read()]
-    assert found == (["etcd/templates/NOTES.txt"] if chart == "etcd" else [])
+    assert found == (["etcd/templates/_warnings.tpl"] if chart == "etcd" else [])
 
 
 def test_the_manifests_and_krew_name_the_repository(published):

@@ -90,38 +90,11 @@ tls.publishCa needs tls.client.enabled
 {{- range $user := .Values.auth.users }}
 {{- range concat (.readWrite | default list) (.read | default list) }}
 {{- if hasSuffix "*" . }}
-
-WARNING: the prefix {{ quote . }} of the user {{ $user.name }} ends with *, which etcd does not treat as a wildcard. Remove the *: the prefix /app/ covers
-every key that starts with /app/.
+WARNING: the prefix {{ quote . }} of the user {{ $user.name }} ends with *, which etcd does not treat as a wildcard. Remove the *: the prefix /app/ covers every key that starts with /app/.
 {{- end }}
 {{- end }}
 {{- end }}
 {{- if and (include "etcd.usesJwt" .) (eq .Values.auth.jwt.ttl "5m") }}
-
-WARNING: auth.jwt.ttl is 5m. A client that does not log in again loses its leases five minutes after its login. To prevent that, upgrade with
-auth.jwt.ttl=8760h (docs/security.md, "JWT tokens").
+WARNING: auth.jwt.ttl is 5m. A client that does not log in again loses its leases five minutes after its login. To prevent that, upgrade with auth.jwt.ttl=8760h (docs/security.md, "JWT tokens").
 {{- end }}
-{{- end }}
-
-{{- /* A command line that runs etcdctl in a new pod, as the first application user. The agent's user stands in if there is none, or if etcd
-requires a client certificate. The output comes from the log, because `--attach` misses what is printed before it connects. */}}
-{{- define "etcd.clientPodCommand" -}}
-{{- $container := dict "name" "etcd-client" }}
-{{- $spec := dict "enableServiceLinks" false "automountServiceAccountToken" false "containers" (list $container) }}
-{{- $user := .Values.auth.users | default list | first }}
-{{- if and $user (not .Values.tls.client.clientCertAuth) }}
-{{- $secret := print (include "etcd.userSecretPrefix" .) $user.name }}
-{{- $_ := set $container "envFrom" (list (dict "secretRef" (dict "name" $secret))) }}
-{{- $_ := set $container "volumeMounts" (list (dict "name" "etcd" "mountPath" "/etc/etcd-client")) }}
-{{- $_ := set $spec "volumes" (list (dict "name" "etcd" "secret" (dict "secretName" $secret))) }}
-{{- else }}
-{{- $env := include "etcd.ctlCredentials" (list . (ternary "" (include "etcd.usherCertDir" .) (empty (include "etcd.usherShowsCert" .)))) }}
-{{- $_ := set $container "env" (append (fromYamlArray $env) (dict "name" "ETCDCTL_ENDPOINTS" "value" (include "etcd.serviceUrl" .))) }}
-{{- with include "etcd.clientTlsMounts" . | fromYamlArray }}{{ $_ := set $container "volumeMounts" . }}{{ end }}
-{{- with include "etcd.tlsVolumes" . | fromYamlArray }}{{ $_ := set $spec "volumes" . }}{{ end }}
-{{- end }}
-{{- with .Values.containerSecurityContext }}{{ $_ := set $container "securityContext" . }}{{ end }}
-{{- with include "etcd.podSecurityContext" . | fromYaml }}{{ $_ := set $spec "securityContext" . }}{{ end }}
-{{- with include "etcd.imagePullSecrets" . | fromYamlArray }}{{ $_ := set $spec "imagePullSecrets" . }}{{ end }}
-{{- printf "kubectl -n %s run etcd-client --attach --quiet --restart=Never --image=%s --override-type=strategic --overrides='%s' --command -- /usr/local/bin/etcdctl endpoint health >/dev/null; kubectl -n %[1]s logs etcd-client; kubectl -n %[1]s delete pod etcd-client" .Release.Namespace (include "etcd.image" .) (toJson (dict "spec" $spec)) }}
 {{- end }}

@@ -98,6 +98,8 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- $flag := regexReplaceAll "^-{1,2}([^= ]*).*$" . "${1}" }}
 {{- if has $flag $ours }}
 {{- $problems = append $problems (printf "extraArgs: --%s is set by the chart or by etcd-usher, and a second setting would conflict with it. Remove it" $flag) }}
+{{- else if regexMatch "^--?[a-z][-a-z0-9]* +[^ {]" . }}
+{{- $problems = append $problems (printf "extraArgs: the entry for --%s has a blank after the flag, so etcd would get the flag and its value as one word. Write --%[1]s=VALUE" $flag) }}
 {{- end }}
 {{- end }}
 {{- range $v.extraEnv }}

@@ -7,11 +7,28 @@ it finds nothing where `lookup` is empty (Argo CD, `helm template`). Each check 
 {{- $problems = concat $problems (include . (list $ $live) | splitList "\n" | compact) }}
 {{- end }}
 {{- with $problems }}
-{{- fail (printf "\n\nThe running cluster cannot take this upgrade in one step. Nothing was changed.\n  - %s\nIf this check is mistaken, for example because a webhook changes the StatefulSet, set checkUpgrade=false.\n" (join "\n  - " .)) }}
+{{- $bypass := "If this check is mistaken, for example because a webhook changes the StatefulSet, set checkUpgrade=false." }}
+{{- with include "etcd.droppedSecurity" (list $ $live) }}
+{{- $values := printf "If you forgot your values file, add it with -f. `helm -n %s get values %s` shows the running values." $.Release.Namespace $.Release.Name }}
+{{- fail (printf "\n\nThese values disable %s, which the running cluster uses. Nothing was changed.\n%s\nIf you intend these values, they take more than one step:\n  - %s\n%s\n" . $bypass (join "\n  - " $problems) $values) }}
+{{- end }}
+{{- fail (printf "\n\nThe running cluster cannot take this upgrade in one step. Nothing was changed.\n%s\n  - %s\n" $bypass (join "\n  - " .)) }}
 {{- end }}
 {{- else }}
 {{- if and .Release.IsUpgrade (ne (toString .Values.checkUpgrade) "false") }}{{ include "etcd.refuseRename" . }}{{ end }}
 {{- end }}
+{{- end }}
+
+{{- /* What the running pods have and the values lack, as after a forgotten -f: TLS, authentication, both, or nothing. */}}
+{{- define "etcd.droppedSecurity" -}}
+{{- $root := first . }}
+{{- $pod := (last .).spec.template.spec }}
+{{- $dropped := list }}
+{{- range $which := list "peer" "client" }}
+{{- if and (not (get $root.Values.tls $which).enabled) (ne (include "etcd.tlsStage" (list $pod $which)) "0") }}{{ $dropped = list "TLS" }}{{ end }}
+{{- end }}
+{{- if and (not $root.Values.auth.enabled) (contains `"USHER_ENABLE_AUTH"` (toJson $pod)) }}{{ $dropped = append $dropped "authentication" }}{{ end }}
+{{- join " and " $dropped }}
 {{- end }}
 
 {{- /* Under another name, the pods find neither their volumes nor the set record. A parent chart may have further instances, with other labels. */}}
@@ -278,8 +295,10 @@ the cluster still has members on the source, and without `join` the NetworkPolic
 {{- $live := (last .).spec }}
 {{- $size := toString $live.resources.requests.storage }}
 {{- $growth := sub (include "etcd.bytes" (include "etcd.quantity" $wanted.size)) (include "etcd.bytes" $size) }}
-{{- if $growth }}
-{{ printf "%s.size is %s, the StatefulSet has %s, and Kubernetes cannot change that in place (docs/storage.md, %q)" $name $wanted.size $size (ternary "Grow the volumes" "Change the storage class" (gt $growth 0)) }}
+{{- if gt $growth 0 }}
+{{ printf "%s.size is %s, the StatefulSet has %s, and Kubernetes cannot change that in place (docs/storage.md, \"Grow the volumes\")" $name $wanted.size $size }}
+{{- else if lt $growth 0 }}
+{{ printf "%s.size is %s, but the StatefulSet has %s, as after `kubectl usher grow`. Volumes cannot shrink, so set %[1]s.size=%[3]s in your values" $name $wanted.size $size }}
 {{- end }}
 {{- $class := ternary ($live.storageClassName | default "-") "" (hasKey $live "storageClassName") }}
 {{- if ne $class ($wanted.storageClass | default "") }}
