@@ -8,8 +8,8 @@
 
 #include "kube_data.h"
 #include "random_text.h"
+#include "user_certificates.h"
 #include "usher/util/json_fields.h"
-#include "usher/util/log.h"
 
 #define USERS_KEY "users.json"
 #define PASSWORD_KEY "ETCDCTL_PASSWORD"
@@ -24,30 +24,6 @@ struct run {
     char ca[VALUE_BYTES];     /* "" without TLS */
     char value[VALUE_BYTES];
 };
-
-/* Sets these keys, and leaves the object's other keys alone. Takes ownership of `keys`. */
-static bool write_keys(struct run *run, struct kube_data *object, json_t *keys, struct usher_error *err)
-{
-    bool is_done = keys != NULL || usher_error_set(err, "out of memory"), differs = false, existed = object->exists;
-    const char *key;
-    const json_t *value;
-
-    json_object_foreach (keys, key, value) {
-        kube_data_get(object, key, run->value, sizeof run->value);
-        if (!is_done || !json_is_string(value) || strcmp(run->value, json_string_value(value)) == 0)
-            continue;
-        differs = true;
-        is_done = kube_data_put(object, key, json_string_value(value), err);
-    }
-    json_decref(keys);
-    if (!is_done || !differs)
-        return is_done;
-    if (!kube_data_write(run->client, object, err))
-        return false;
-    log_info("%s the %s %s", existed ? "updated" : "created", object->kind == KUBE_CONFIG_MAP ? "ConfigMap" : "Secret",
-             object->name);
-    return true;
-}
 
 static bool read_ca(struct run *run, struct usher_error *err)
 {
@@ -77,7 +53,7 @@ static bool publish_ca(struct run *run, const char *name, struct usher_error *er
 {
     struct kube_data map;
     bool is_done = kube_data_read(run->client, KUBE_CONFIG_MAP, name, &map, err) &&
-                   write_keys(run, &map, json_pack("{s:s}", "ca.crt", run->ca), err);
+                   kube_data_ensure(run->client, &map, json_pack("{s:s}", "ca.crt", run->ca), err);
 
     kube_data_done(&map);
     return is_done;
@@ -121,7 +97,7 @@ static bool ensure_user(struct run *run, const char *name, const char *known_pas
     if (is_done) {
         json_t *keys = json_pack("{s:s, s:s, s:s}", "ETCDCTL_USER", name, PASSWORD_KEY, run->value, "ca.crt", run->ca);
         (void)json_object_update(keys, json_object_get(run->publish, "variables")); /* they are optional */
-        is_done = write_keys(run, &secret, keys, err);
+        is_done = kube_data_ensure(run->client, &secret, keys, err);
     }
     kube_data_done(&secret);
     return is_done;
@@ -147,7 +123,7 @@ static bool write_users_file(struct run *run, struct kube_data *secret, json_int
     json_decref(file);
     if (text == NULL)
         return usher_error_set(err, "--publish: `owner` is missing");
-    is_done = write_keys(run, secret, json_pack("{s:s}", USERS_KEY, text), err);
+    is_done = kube_data_ensure(run->client, secret, json_pack("{s:s}", USERS_KEY, text), err);
     OPENSSL_cleanse(text, strlen(text));
     free(text);
     return is_done;
@@ -206,6 +182,7 @@ static json_t *users_by_name(const char *text)
             json_decref(users);
             users = NULL;
         }
+        (void)json_object_del(user, "certificate"); /* not for the sidecars, of which older ones would warn about it */
     }
     json_decref(list);
     return users;
@@ -226,6 +203,9 @@ bool client_secrets_ensure(struct kube_client *client, const struct secrets_sett
     run->users = users_by_name(settings->users);
     run->rotated_user = settings->rotate_user;
     is_done = check_rotated_user(run, err) && publish(run, err);
+    /* Last, so that a certificate that is not issued yet delays no password, and no user's removal. */
+    if (is_done && settings->rotate_user[0] == '\0')
+        is_done = user_certificates_ensure(client, settings, json_get_text(run->publish, "userPrefix"), err);
     json_decref(run->publish);
     json_decref(run->users);
     OPENSSL_cleanse(run, sizeof *run);

@@ -13,7 +13,7 @@
  *   variables    keys that each user's Secret gets besides ETCDCTL_USER, ETCDCTL_PASSWORD and ca.crt
  *
  * A user's own Secret decides its password. If that Secret has none, one is generated. If it is missing, it gets the
- * password of users.json, or else a new one. Writes only what differs. Safe to interrupt, repeat and run concurrently.
- */
+ * password of users.json, or else a new one. Client certificates follow (user_certificates.h), unless --rotate-user is
+ * set. Writes only what differs. Safe to interrupt, repeat and run concurrently. */
 USHER_MUST_CHECK bool client_secrets_ensure(struct kube_client *client, const struct secrets_settings *settings,
                                             struct usher_error *err);

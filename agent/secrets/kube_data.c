@@ -7,6 +7,7 @@
 
 #include "usher/util/base64.h"
 #include "usher/util/json_fields.h"
+#include "usher/util/log.h"
 
 enum { VALUE_BYTES = 1024 * 1024 };
 
@@ -124,4 +125,33 @@ bool kube_data_write(struct kube_client *client, struct kube_data *data, struct 
         data->exists = true;
     }
     return is_written;
+}
+
+static bool put_all(struct kube_data *data, json_t *keys, struct usher_error *err)
+{
+    const char *key;
+    const json_t *value;
+
+    json_object_foreach (keys, key, value) {
+        bool is_wanted = json_is_string(value) && (json_string_length(value) > 0 || kube_data_has(data, key));
+        if (is_wanted && !kube_data_put(data, key, json_string_value(value), err))
+            return false;
+    }
+    return keys != NULL || usher_error_set(err, "out of memory");
+}
+
+bool kube_data_ensure(struct kube_client *client, struct kube_data *data, json_t *keys, struct usher_error *err)
+{
+    json_t *before = json_deep_copy(data->object);
+    bool existed = data->exists, is_put = put_all(data, keys, err), differs = !json_equal(before, data->object);
+
+    json_decref(before);
+    json_decref(keys);
+    if (!is_put || !differs)
+        return is_put;
+    if (!kube_data_write(client, data, err))
+        return false;
+    log_info("%s the %s %s", existed ? "updated" : "created", data->kind == KUBE_CONFIG_MAP ? "ConfigMap" : "Secret",
+             data->name);
+    return true;
 }

@@ -33,6 +33,11 @@ const char *kube_data_version(const struct kube_data *data);
 /* Creates the object, or replaces the version that was read. Fails if it was created or changed meanwhile. */
 USHER_MUST_CHECK bool kube_data_write(struct kube_client *client, struct kube_data *data, struct usher_error *err);
 
+/* Sets the keys of the JSON object `keys`, leaves all others alone, and writes and logs only if that changes the
+ * object. An empty value creates no key. Takes ownership of `keys`; NULL fails as out of memory. */
+USHER_MUST_CHECK bool kube_data_ensure(struct kube_client *client, struct kube_data *data, json_t *keys,
+                                       struct usher_error *err);
+
 /* Creates the Secrets of a cluster (agent/secrets/rules/README.md, Generated Secrets). The CA and the password are
  * never replaced; a certificate is issued again when pki_renewal_cause() says so. Safe to interrupt, repeat and run
  * concurrently. Logs what it finds and changes. Fails with USHER_EXIT_REFUSED if going on would lock the members out of

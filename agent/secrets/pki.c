@@ -190,11 +190,14 @@ static bool read_ca(const struct pki_pair *pair, struct key_pair *out, struct us
 
 static bool issue(const struct key_pair *ca, const struct pki_request *request, struct key_pair *leaf)
 {
+    bool is_server = request->hosts != NULL;
+
     return begin_certificate(request->common_name, PKI_LEAF_DAYS, leaf) &&
-           add_hosts(leaf->certificate, request->hosts) &&
+           (!is_server || add_hosts(leaf->certificate, request->hosts)) &&
            add_extension(leaf->certificate, ca->certificate, NID_basic_constraints, "critical,CA:FALSE") &&
            add_extension(leaf->certificate, ca->certificate, NID_key_usage, "critical,digitalSignature") &&
-           add_extension(leaf->certificate, ca->certificate, NID_ext_key_usage, "serverAuth,clientAuth") &&
+           add_extension(leaf->certificate, ca->certificate, NID_ext_key_usage,
+                         is_server ? "serverAuth,clientAuth" : "clientAuth") &&
            add_extension(leaf->certificate, ca->certificate, NID_authority_key_identifier, "keyid,issuer") &&
            sign(leaf->certificate, ca);
 }
@@ -203,7 +206,7 @@ bool pki_issue(const struct pki_pair *ca, const struct pki_request *request, str
                struct usher_error *err)
 {
     struct key_pair issuer = {0}, leaf = {0};
-    bool is_done = check_hosts(request->hosts, err) && read_ca(ca, &issuer, err) &&
+    bool is_done = (request->hosts == NULL || check_hosts(request->hosts, err)) && read_ca(ca, &issuer, err) &&
                    ((issue(&issuer, request, &leaf) && write_pair(&leaf, out)) || openssl_failed("a certificate", err));
 
     key_pair_done(&issuer);
@@ -223,6 +226,23 @@ static bool has_hosts(X509 *certificate, const char *hosts)
     return true;
 }
 
+static bool has_common_name(const X509 *certificate, const char *wanted)
+{
+    char name[HOST_BYTES];
+    int length = X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name, sizeof name);
+
+    return length >= 0 && (size_t)length == strlen(wanted) && strcmp(name, wanted) == 0;
+}
+
+bool pki_is_pair_of(const struct pki_pair *pair, const char *common_name)
+{
+    struct key_pair parsed = {0};
+    bool is_match = read_pair(pair, &parsed) && has_common_name(parsed.certificate, common_name);
+
+    key_pair_done(&parsed);
+    return is_match;
+}
+
 const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair *ca, const struct pki_request *request)
 {
     X509 *issuer = read_certificate(ca->certificate);
@@ -236,8 +256,10 @@ const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair
         cause = "it was signed by another CA";
     else if (X509_cmp_time(X509_get0_notAfter(parsed.certificate), &renew_by) <= 0)
         cause = "it expires soon";
-    else if (!has_hosts(parsed.certificate, request->hosts))
+    else if (request->hosts != NULL && !has_hosts(parsed.certificate, request->hosts))
         cause = "it lacks a host name or address";
+    else if (request->hosts == NULL && !has_common_name(parsed.certificate, request->common_name))
+        cause = "it has another common name";
     key_pair_done(&parsed);
     X509_free(issuer);
     return cause;

@@ -12,21 +12,24 @@ struct pki_pair {
 
 struct pki_request {
     const char *common_name; /* NULL = none. etcd takes the common name of a client certificate as a user name */
-    const char *hosts;       /* DNS names and IP addresses, separated by commas */
+    const char *hosts;       /* DNS names and IP addresses, separated by commas. NULL = for a client only */
 };
 
 /* Creates a self-signed CA that is valid for PKI_CA_DAYS. */
 USHER_MUST_CHECK bool pki_create_ca(const char *common_name, struct pki_pair *out, struct usher_error *err);
 
-/* Issues a server and client certificate with a new key, valid for PKI_LEAF_DAYS. Fails if the CA is unusable or has
- * expired, or if a host is neither a DNS name nor an IP address. */
+/* Issues a certificate with a new key, valid for PKI_LEAF_DAYS. With hosts, it is for a server and a client. Fails if
+ * the CA is unusable or has expired, or if a host is neither a DNS name nor an IP address. */
 USHER_MUST_CHECK bool pki_issue(const struct pki_pair *ca, const struct pki_request *request, struct pki_pair *out,
                                 struct usher_error *err);
 
 /* Why `leaf` has to be issued again, as static text; NULL if it has its key, was signed by `ca`, has all hosts of the
- * request, and is valid for more than PKI_RENEW_DAYS. */
+ * request, or else its common name, and is valid for more than PKI_RENEW_DAYS. */
 const char *pki_renewal_cause(const struct pki_pair *leaf, const struct pki_pair *ca,
                               const struct pki_request *request);
+
+/* Does the key belong to the first certificate, and has that this common name? */
+bool pki_is_pair_of(const struct pki_pair *pair, const char *common_name);
 
 /* Is the first certificate of `certificate` among those of `bundle`? */
 bool pki_bundle_contains(const char *bundle, const char *certificate);

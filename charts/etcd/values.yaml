@@ -469,7 +469,8 @@ auth:
   # The agent's etcd user, which needs the root role
   user: root
   # Application users, with the key prefixes that each may use, such as [{name: shop, readWrite: [/shop/], read: [/config/]}]. Each gets the
-  # Secret NAME-user-USER (docs/applications.md). Empty: the agent manages no users; []: it deletes those that it created
+  # Secret NAME-user-USER (docs/applications.md), which `certificate: true` gives a client certificate.
+  # Empty: the agent manages no users; []: it deletes those that it created
   users: null
   # Secret with the password of this user
   existingSecret: ""

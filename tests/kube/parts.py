@@ -8,7 +8,7 @@ PARTS = (
     ("guides", "nodes", "guide_first_pages", "frozen_agent"),
     ("restore", "guide_undo", "guide_lost_namespace", "ghost", "guide_kubeadm"),
     ("guide_bitnami", "guide_three_lines", "guide_install", "guide_migration", "move", "paused_migration"),
-    ("restart", "scale", "guide_cert_manager", "guide_day_two", "guide_applications"),
+    ("restart", "scale", "guide_cert_manager", "guide_day_two", "guide_applications", "guide_client_certificates"),
     ("bad_moments", "upgrade", "release_upgrade", "failed_writes", "migration_revisions", "guide_old_etcd", "guide_wal_volume"),
     ("rights", "guide_tutorial", "guide_production", "production_values", "guide_everyday", "guide_security", "guide_inject", "lab", "can_run"),
 )

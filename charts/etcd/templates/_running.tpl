@@ -21,8 +21,8 @@ Without `lookup` (Argo CD, `helm template`), a release is not known to be new. *
 
 {{- /* An image's tag says little about its agent. So the StatefulSet records the level of the chart with which the image was last
 changed. 1: chart 0.1.0. 2: snapshots.changes, auth.users and the hook. 3: --restart-hung-after, snapshots.at and snapshots.keepFor.
-A value that needs a newer agent raises the level, and gets a row in "etcd.agentProblems". */}}
-{{- define "etcd.chartLevel" }}3{{ end }}
+4: client certificates in auth.users. A value that needs a newer agent raises the level, and gets a row in "etcd.agentProblems". */}}
+{{- define "etcd.chartLevel" }}4{{ end }}
 
 {{- /* Takes the live StatefulSet and the running pod spec. Orphaned pods have only the second. */}}
 {{- define "etcd.recordedAgentLevel" -}}

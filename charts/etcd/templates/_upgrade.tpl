@@ -216,7 +216,8 @@ the cluster still has members on the source, and without `join` the NetworkPolic
     (list 2 "tls.publishCa" $root.Values.tls.publishCa "USHER_USERS_FILE")
     (list 3 "usher.restartHungAfter" (include "etcd-usher.duration" $root.Values.usher.restartHungAfter) "USHER_RESTART_HUNG_AFTER")
     (list 3 "snapshots.at" (not (has $s.snapshotAt (list "" "off"))) "USHER_SNAPSHOT_AT")
-    (list 3 "snapshots.keepFor" (not (has $s.snapshotKeepFor (list "" "off"))) "USHER_SNAPSHOT_KEEP_FOR") }}
+    (list 3 "snapshots.keepFor" (not (has $s.snapshotKeepFor (list "" "off"))) "USHER_SNAPSHOT_KEEP_FOR")
+    (list 4 "`certificate` in auth.users" (include "etcd.certificateUsers" $root | fromJsonArray) "--peer-cert-allowed-hostname=localhost") }}
 {{- if and (lt $level (first .)) (index . 2) (not (contains (last .) $running)) }}{{ $unknown = append $unknown (index . 1) }}{{ end }}
 {{- end }}
 {{- with $unknown }}

@@ -74,4 +74,19 @@ as a user name. */}}
   issuerRef: {{- toYaml $issuer | nindent 4 }}
 {{- end }}
 {{- end }}
+{{- /* The Job copies these into the users' Secrets. cert-manager must not write there, because it would replace the CA bundle in ca.crt. */}}
+{{- range $user := include "etcd.certificateUsers" . | fromJsonArray }}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  {{- include "etcd.metadata" (list $ (print "-cert-" $user) (dict)) | nindent 2 }}
+spec:
+  secretName: {{ include "etcd.certificateSecretPrefix" $ }}{{ $user }}
+  commonName: {{ quote $user }}
+  duration: {{ include "etcd.goDuration" $cm.duration }}
+  renewBefore: {{ include "etcd.goDuration" $cm.renewBefore }}
+  usages: [digital signature, key encipherment, client auth]
+  issuerRef: {{- toYaml $issuer | nindent 4 }}
+{{- end }}
 {{- end }}

@@ -93,6 +93,7 @@ struct secrets_settings {
     char hosts[4 * SETTING_TEXT_BYTES]; /* unparsed */
     /* JSON, unparsed (agent/secrets/client_secrets.h) */
     char users[16 * SETTING_TEXT_BYTES], publish[2 * SETTING_TEXT_BYTES];
+    char user_certificates[SETTING_TEXT_BYTES]; /* JSON, unparsed (agent/secrets/user_certificates.h) */
     enum rotation_step rotate;
     char rotate_user[NAME_BYTES], stateful_set[NAME_BYTES];
 };

@@ -35,7 +35,8 @@ func phaseOf(operands []string) (phase, error) {
 		return phase{name: name, effect: "The members will also trust a new CA.", next: "sign",
 			advice: "Give every client the new ca.crt, and restart those that read it only once."}, nil
 	case "sign":
-		return phase{name: name, effect: "A client that has not loaded the new ca.crt will be unable to connect.", next: "finish"}, nil
+		return phase{name: name, effect: "A client that has not loaded the new ca.crt will be unable to connect.", next: "finish",
+			advice: "Give every client that has a certificate its new one, and restart those that read it only once."}, nil
 	case "finish":
 		return phase{name: name, effect: "A client certificate of the old CA will be refused."}, nil
 	}

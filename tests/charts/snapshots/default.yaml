@@ -171,7 +171,7 @@ metadata:
     app.kubernetes.io/version: v3.6.18
     helm.sh/chart: etcd-0.3.0
   annotations:
-    etcd-usher.io/agent-level: "3"
+    etcd-usher.io/agent-level: "4"
     etcd-usher.io/replica-count: "3"
 spec:
   replicas: 3
