@@ -5,11 +5,13 @@ import (
 	"etcd-usher/plugin/internal/archives"
 	"etcd-usher/plugin/internal/command"
 	"etcd-usher/plugin/internal/defrag"
+	"etcd-usher/plugin/internal/deletesource"
 	"etcd-usher/plugin/internal/explain"
 	"etcd-usher/plugin/internal/grow"
 	"etcd-usher/plugin/internal/history"
 	"etcd-usher/plugin/internal/hosts"
 	"etcd-usher/plugin/internal/inject"
+	"etcd-usher/plugin/internal/mergevalues"
 	"etcd-usher/plugin/internal/migrate"
 	"etcd-usher/plugin/internal/names"
 	"etcd-usher/plugin/internal/removemember"
@@ -38,7 +40,7 @@ const footer = `examples:
 ` + "`kubectl usher COMMAND --help`" + ` lists the flags of a command, with examples.
 kubectl's global flags, such as -n, --context and --kubeconfig, are accepted anywhere after ` + "`usher`" + `.
 
---from names a snapshot in restore, changes and undelete. In values, migrate, names and hosts, it
+--from names a snapshot in restore, changes and undelete. In the migration commands, it
 names the kubectl context of the source.
 
 exit codes:
@@ -66,6 +68,7 @@ func newProgram(env *command.Env) *command.Program {
 		}},
 		{Title: "setup and maintenance commands", Commands: []*command.Command{
 			inject.Command(env),
+			mergevalues.Command(env),
 			defrag.Command(env),
 			grow.Command(env),
 			rotate.CACommand(env),
@@ -82,6 +85,7 @@ func newProgram(env *command.Env) *command.Program {
 		{Title: "migration commands", Commands: []*command.Command{
 			values.Command(env),
 			migrate.Command(env),
+			deletesource.Command(env),
 			names.Command(env),
 			hosts.Command(env),
 		}},

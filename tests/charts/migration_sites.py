@@ -93,6 +93,6 @@ class Sites:
     def run_printed_commands(self):
         commands = re.findall(r"^#   (.*)", self.text, re.M)
         for command in commands:
-            assert f"  {command}\n" in self.warnings
+            assert command not in self.warnings and f"in the file's comments ({len(commands)})" in self.warnings
             subprocess.run(["bash", "-o", "pipefail", "-c", command], env=self.env, check=True, timeout=60)
         return commands

@@ -110,3 +110,13 @@ func IsShared(name string) bool {
 	return slices.Contains(sharedNames, name) ||
 		slices.ContainsFunc(sharedPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
+
+// PlaintextBesideTLS returns the ports, "peer" and "client", that have a certificate and still listen without TLS.
+func (l List) PlaintextBesideTLS() (ports []string) {
+	for _, port := range []struct{ name, certificate string }{{"peer", "peer-cert-file"}, {"client", "cert-file"}} {
+		if strings.Contains(l.Get("listen-"+port.name+"-urls"), "http://") && l.Get(port.certificate) != "" {
+			ports = append(ports, port.name)
+		}
+	}
+	return ports
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"etcd-usher/plugin/internal/pair"
+	"etcd-usher/plugin/internal/valuesfile"
 )
 
 // requiredMinDomains is the minDomains with which charts/etcd implements `separateNodes: required`.
@@ -26,15 +28,51 @@ func (d *document) adaptedValues() {
 	tasks := d.adapt(values)
 	if !d.sharesNamespace() {
 		for _, name := range d.secretsToCopy(values) {
-			d.toRun("before you install the target, copy the Secret "+name+", or create it there", d.copySecretCommand(name, name))
+			d.toCopy("the Secret "+name+", or create it there", secretCopy{name: name, targetName: name})
 		}
 	}
 	for _, text := range tasks {
 		d.toDof("%s", text)
 	}
-	text, err := yaml.Marshal(values)
-	d.err = errors.Join(d.err, err)
+	text, hasComments := withComments(d.userText, values)
+	if !hasComments || !d.prepares { // a script that runs the file's commands could mistake a user's comment for one
+		var err error
+		text, err = yaml.Marshal(values)
+		d.err = errors.Join(d.err, err)
+	}
 	d.text.Write(text)
+}
+
+// earlierAdvice matches the comments that this command has written into the source's file for an earlier migration.
+var earlierAdvice = regexp.MustCompile(`(?m)^(# (Values of charts/etcd for the target|After the migration, run:|With Cilium, ipBlock).*\n|` +
+	`# To do: .*\n(#   .*\n)?)`)
+
+// withComments returns the user's text, edited to have these values. It is false if that is not possible.
+func withComments(userText []byte, values tree) ([]byte, bool) {
+	plain := strings.NewReplacer("\ufeff", "", "\r\n", "\n").Replace(string(userText))
+	file, err := valuesfile.Parse([]byte(earlierAdvice.ReplaceAllString(plain, "")))
+	if err != nil || file.Assign(normalized(values)) != nil {
+		return nil, false
+	}
+	text, err := file.Text()
+	if err != nil {
+		return nil, false
+	}
+	// The text gets a comment before it and `join` after it, which a document marker or JSON may not allow.
+	parsed, err := parseTree(slices.Concat([]byte("# before\n"), text, []byte("join: null\n")))
+	_, hasJoin := parsed["join"]
+	delete(parsed, "join")
+	return text, err == nil && hasJoin && reflect.DeepEqual(parsed, normalized(values))
+}
+
+// normalized gives the values the types that parseTree does. It is nil if they cannot be encoded.
+func normalized(values tree) tree {
+	text, err := yaml.Marshal(values)
+	if err != nil {
+		return nil
+	}
+	parsed, _ := parseTree(text)
+	return parsed
 }
 
 // adapt changes the source's values into the target's, and returns what is left to the user.

@@ -1,5 +1,5 @@
 // Package values is `kubectl usher values`. It reads the source of a migration, and prints values of charts/etcd for
-// the target. It never reads a Secret of the source: it prints commands that copy them.
+// the target. Only --prepare reads and copies Secrets (prepare.go). Without it, the file has commands that copy them.
 //
 // observe.go collects the facts, and render turns them into the file without any I/O.
 package values
@@ -7,7 +7,6 @@ package values
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"regexp"
 	"strings"
@@ -18,12 +17,12 @@ import (
 
 const help = `usage: kubectl usher values --from CONTEXT [--to CONTEXT] [-n NAMESPACE] [FLAGS] >east.yaml
 
-Reads the source of a migration, and prints values of charts/etcd for the target. Changes nothing.
-Comments in the output list what is left to do, with the commands that copy the source's Secrets.
+Reads the source of a migration, and prints values of charts/etcd for the target. Comments in the
+output list what is left to do. It changes nothing, unless you add --prepare.
 Without --values, it derives etcd's settings from the StatefulSet, and names what it leaves out.
 
 examples:
-  kubectl usher values --from west -n prod >east.yaml
+  kubectl usher values --from west --to east --prepare -n prod >east.yaml
   kubectl usher values --from west --to east --values west.yaml --peer-cidrs 10.0.0.0/8 >east.yaml
 `
 
@@ -34,6 +33,7 @@ type values struct {
 	fromSet                    string
 	files                      []string
 	peerCIDRs                  []string
+	prepares                   bool
 }
 
 // Command describes the command.
@@ -42,6 +42,9 @@ func Command(env *command.Env) *command.Command {
 	flags := command.Group{Title: "flags", Flags: []command.Flag{
 		{Name: "values", Value: command.File, Help: "the source's values, if it is a release of charts/etcd; needs helm", Set: v.addFiles},
 		{Name: "peer-cidrs", Value: "CIDR,...", Help: "for NetworkPolicies: the ranges that both sites' pods connect from", Set: v.addCIDRs},
+		{Name: "prepare", Help: "also create the target's namespace, copy the Secrets that it needs, and\nlet it through the source's NetworkPolicy",
+			Set: command.StoreTrue(&v.prepares)},
+		env.YesFlag("with --prepare: do not ask for confirmation"),
 	}}
 	return &command.Command{
 		Name:    "values",
@@ -56,7 +59,7 @@ func (v *values) siteFlags() command.Group {
 	return command.Group{Title: "source and target flags", Flags: []command.Flag{
 		{Name: "from", Value: command.Context, Help: "the kubectl context of the source", Set: command.StoreText(&v.from)},
 		v.ContextFlag("the same as --from"),
-		{Name: "to", Value: command.Context, Help: "the kubectl context of the target, for the printed commands", Set: command.StoreText(&v.to)},
+		{Name: "to", Value: command.Context, Help: "the kubectl context of the target", Set: command.StoreText(&v.to)},
 		{Name: "namespace", Short: "n", Value: command.Namespace, Help: "the namespace of the source (default: that of the context)",
 			Set: command.StoreText(&v.fromNamespace)},
 		{Name: "from-namespace", Value: command.Namespace, Help: "the same as --namespace", Set: command.StoreText(&v.fromNamespace)},
@@ -96,6 +99,9 @@ func (v *values) checkFlags() error {
 	if v.from == "" {
 		return cli.Exitf(cli.Usage, "--from is required: the kubectl context of the source (see `kubectl config get-contexts`)")
 	}
+	if v.prepares && v.to == "" {
+		return cli.Usagef("--prepare needs --to: the kubectl context of the target.")
+	}
 	for _, cidr := range v.peerCIDRs {
 		if !addressRange.MatchString(cidr) {
 			return cli.Usagef("--peer-cidrs takes address ranges separated by commas, such as 10.0.0.0/16,10.1.0.0/16.")
@@ -107,7 +113,7 @@ func (v *values) checkFlags() error {
 	return nil
 }
 
-// checkContexts also covers the target's, which is only printed.
+// checkContexts also covers the target's, which may only be printed.
 func (v *values) checkContexts(ctx context.Context) error {
 	for _, name := range []string{v.from, v.to} {
 		if name == "" {
@@ -138,12 +144,27 @@ func (v *values) run(ctx context.Context, _ []string) error {
 	if err != nil {
 		return err
 	}
-	for _, task := range file.tasks {
-		v.Warnf("%s", task.headline())
-		if task.command != "" {
-			_, _ = fmt.Fprintln(v.Err(), " ", cli.Plain(task.command))
+	if v.prepares {
+		if err := prepare(ctx, v.Session, file); err != nil {
+			return err
 		}
 	}
+	v.reportTasks(file.tasks)
 	_, err = io.WriteString(v.Out(), cli.Plain(file.String()))
 	return err
+}
+
+// reportTasks is for users who do not open the file. The commands are only there.
+func (v *values) reportTasks(tasks []task) {
+	commands := 0
+	for _, task := range tasks {
+		if task.command == "" {
+			v.Warnf("%s", task.text)
+		} else {
+			commands++
+		}
+	}
+	if commands > 0 {
+		v.Warnf("before you install the target, run the commands in the file's comments (%d). Or repeat this command with --prepare.", commands)
+	}
 }

@@ -17,9 +17,10 @@ import (
 // not be read.
 type facts struct {
 	source
-	// The clients only print commands. Both have a namespace, but the target has no context without --to.
+	// Only --prepare runs these clients. Both have a namespace, but the target has no context without --to.
 	from, to  kubectl.Client
 	peerCIDRs []string
+	prepares  bool // --prepare makes the changes, so the file has no commands for them
 
 	generator          *batchv1.CronJob // it generates the Secrets of a release of charts/etcd
 	policy             *networkingv1.NetworkPolicy
@@ -35,7 +36,8 @@ type facts struct {
 
 	// Only with --values:
 	userValues      tree
-	installedValues tree // nil if the Helm release cannot be read
+	userText        []byte // only of a single file
+	installedValues tree   // nil if the Helm release cannot be read
 	restoreTest     *batchv1.CronJob
 }
 

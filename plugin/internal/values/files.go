@@ -3,20 +3,17 @@ package values
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"io"
 	"os"
 	"time"
 
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/kubectl"
+	"etcd-usher/plugin/internal/valuesfile"
 )
 
 const (
 	releaseAnnotation = "meta.helm.sh/release-name"
 	helmLimit         = 30 * time.Second
-	// maxFileBytes is generous: Helm stores a release with its values in a Secret of at most 1 MiB, compressed.
-	maxFileBytes = 16 << 20
 )
 
 // hasContent is true for a regular file that is readable and not empty.
@@ -42,17 +39,9 @@ func readFiles(paths []string) (tree, error) {
 }
 
 func readFile(path string) (tree, error) {
-	file, err := os.Open(path)
+	text, err := valuesfile.ReadFile(path)
 	if err != nil {
 		return nil, err
-	}
-	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(text) > maxFileBytes {
-		return nil, fmt.Errorf("the file is larger than %d MiB", maxFileBytes>>20)
 	}
 	return parseTree(text)
 }

@@ -73,18 +73,24 @@ func (d *document) admitTarget() {
 			rule.Ports = append(rule.Ports, networkingv1.NetworkPolicyPort{Port: port.Port})
 		}
 	}
-	name := d.set.Name + "-migration"
+	name := d.policyName()
 	policy := fmt.Sprintf(
 		`{"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":%s},"spec":{"podSelector":%s,"ingress":[%s]}}`,
 		d.json(name), d.json(d.policy.Spec.PodSelector), d.json(rule))
-	d.toRun("before you migrate, let the target's pods through the source's NetworkPolicy",
-		cli.ShellWords("echo", policy)+" | "+d.from.Printed("apply", "-f", "-"))
+	if d.prepares {
+		d.sourcePolicy = policy
+	} else {
+		d.toRun("before you migrate, let the target's pods through the source's NetworkPolicy",
+			cli.ShellWords("echo", policy)+" | "+d.from.Printed("apply", "-f", "-"))
+		d.linef("# After the migration, run: %s", d.from.Printed("delete", "networkpolicy", name))
+	}
 	if len(d.peerCIDRs) > 0 {
 		d.linef("# With Cilium, ipBlock matches no node by default, which can block load balancers: " +
 			"see docs/plugin.md#networkpolicies-under-cilium")
 	}
-	d.linef("# After the migration, run: %s", d.from.Printed("delete", "networkpolicy", name))
 }
+
+func (f *facts) policyName() string { return f.set.Name + "-migration" }
 
 func (d *document) keepClients() {
 	admitsEveryone := len(d.policy.Spec.Ingress[clientRule].From) == 0

@@ -16,6 +16,7 @@ import (
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/etcdflags"
 	"etcd-usher/plugin/internal/kubectl"
+	"etcd-usher/plugin/internal/valuesfile"
 )
 
 // observer collects the facts. Its client prints no errors, because the file or a message reports each of them.
@@ -36,6 +37,7 @@ func (v *values) observe(ctx context.Context) (*facts, error) {
 		from:      v.Kubectl.In(v.from, set.Namespace),
 		to:        v.Kubectl.In(v.to, cmp.Or(v.toNamespace, set.Namespace)),
 		peerCIDRs: v.peerCIDRs,
+		prepares:  v.prepares,
 	}}
 	if err := o.readSettings(ctx); err != nil {
 		return nil, err
@@ -157,6 +159,11 @@ func (o observer) readRelease(ctx context.Context, files []string) (err error) {
 	}
 	if o.userValues, err = readFiles(files); err != nil {
 		return err
+	}
+	if len(files) == 1 {
+		if o.userText, err = valuesfile.ReadFile(files[0]); err != nil {
+			return cli.Failf("cannot read the values in %s: %v", files[0], err)
+		}
 	}
 	o.installedValues = readInstalled(ctx, helm, o.from, o.set.Annotations[releaseAnnotation])
 	if !o.sharesNamespace() {

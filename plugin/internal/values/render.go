@@ -28,9 +28,12 @@ func (t task) headline() string {
 type document struct {
 	*facts
 	text strings.Builder
-	// tasks are in the text as comments. They are repeated on standard error, for users who do not open the file.
-	tasks []task
-	err   error // of the encoders
+	// For --prepare:
+	copies       []secretCopy
+	sourcePolicy string // a manifest, or nothing
+
+	tasks []task // they are in the text as comments
+	err   error  // of the encoders
 }
 
 func (d *document) String() string { return d.text.String() }
@@ -45,6 +48,15 @@ func (d *document) toRun(text, command string) {
 	d.linef("# To do: %s", added.headline())
 	if command != "" {
 		d.linef("#   %s", command)
+	}
+}
+
+// toCopy leaves a Secret to --prepare, or else to the user.
+func (d *document) toCopy(what string, wanted secretCopy) {
+	if d.prepares {
+		d.copies = append(d.copies, wanted)
+	} else {
+		d.toRun("before you install the target, copy "+what, d.copySecretCommand(wanted.name, wanted.targetName))
 	}
 }
 

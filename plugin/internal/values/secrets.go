@@ -16,8 +16,7 @@ func (d *document) copyGeneratedSecrets() {
 		{"users", "-users", "passwords of the application users. Otherwise the target generates others, which etcd does not accept"},
 	} {
 		if d.generated(secret.flag) != "" {
-			d.toRun("before you install the target, copy the source's "+secret.content,
-				d.copySecretCommand(d.set.Name+secret.suffix, d.targetName()+secret.suffix))
+			d.toCopy("the source's "+secret.content, secretCopy{d.set.Name + secret.suffix, d.targetName() + secret.suffix, true})
 		}
 	}
 }
@@ -43,6 +42,9 @@ func (f *facts) listenerTLS(key, prefix, generatorFlag string) listenerTLS {
 		fields := "enabled: true, clientCertAuth: " + clientCertAuth
 		if name := f.settings.Get("peer-cert-allowed-cn"); key == "peer" && name != "" {
 			fields += ", allowedCn: " + name
+		}
+		if name := f.settings.Get("peer-cert-allowed-hostname"); key == "peer" && name != "" {
+			fields += ", allowedHostname: " + asText(name)
 		}
 		return listenerTLS{values: key + ": {" + fields + "}"}
 	}
@@ -162,8 +164,7 @@ func (d *document) auth() {
 	} else {
 		fields = append(fields, "existingSecret: "+found.secret, "existingSecretKey: "+found.key)
 		if !d.sharesNamespace() {
-			d.linef("# The target needs this Secret, with the user's current password. To copy it:")
-			d.linef("#   %s", d.copySecretCommand(found.secret, found.secret))
+			d.toCopy("the Secret with the user's current password", secretCopy{name: found.secret, targetName: found.secret})
 		}
 	}
 	if d.agentSetting("ENABLE_AUTH") == "true" {
@@ -189,6 +190,6 @@ func (d *document) jwtFields() string {
 		return "enabled: true, " + ttl
 	}
 	secret := d.targetName() + "-jwt"
-	d.toRun("before you install the target, copy the source's JWT key", d.copySecretCommand(d.secretOf(jwtKeyFile), secret))
+	d.toCopy("the source's JWT key", secretCopy{d.secretOf(jwtKeyFile), secret, true})
 	return "enabled: true, existingSecret: " + secret + ", " + ttl
 }

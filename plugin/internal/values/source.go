@@ -81,12 +81,9 @@ func chooseSource(sets []appsv1.StatefulSet, name, place string) (*appsv1.Statef
 
 // refusePartialTLS recognizes keepPlaintext of charts/etcd. The target could match neither scheme for long.
 func (s source) refusePartialTLS() error {
-	for _, listener := range []struct{ name, certificate string }{{"peer", "peer-cert-file"}, {"client", "cert-file"}} {
-		hasPlaintext := strings.Contains(s.settings.Get("listen-"+listener.name+"-urls"), "http://")
-		if s.isChart() && hasPlaintext && s.settings.Get(listener.certificate) != "" {
-			return cli.Refusef("the source is partway through enabling TLS (tls.%s.keepPlaintext is set). "+
-				"Finish that before you migrate: see docs/tls.md", listener.name)
-		}
+	if ports := s.settings.PlaintextBesideTLS(); s.isChart() && len(ports) > 0 {
+		return cli.Refusef("the source is partway through enabling TLS (tls.%s.keepPlaintext is set). "+
+			"Finish that before you migrate: see docs/tls.md", ports[0])
 	}
 	return nil
 }

@@ -1,0 +1,204 @@
+package deletesource
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"etcd-usher/plugin/internal/cli"
+	"etcd-usher/plugin/internal/commandtest"
+)
+
+const (
+	sites       = "--from west --to east --from-set etcd --to-set etcd-b -n prod"
+	claims      = "delete pvc data-etcd-0 wal-etcd-0 --ignore-not-found --wait=false"
+	objects     = "delete secret/etcd-ca secret/etcd-peer-tls secret/etcd-users configmap/etcd-secrets networkpolicy/etcd-migration --ignore-not-found"
+	recordAlone = "delete configmap/etcd-usher --ignore-not-found"
+)
+
+var generated = map[string]string{managerLabel: "etcd-usher"}
+
+func record(data map[string]string) commandtest.Reply {
+	return commandtest.JSON(corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "etcd-usher", Namespace: "prod"}, Data: data})
+}
+
+func claim(name, component string) corev1.PersistentVolumeClaim {
+	return corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"app.kubernetes.io/component": component}}}
+}
+
+func sourceSet(change func(*appsv1.StatefulSet)) commandtest.Reply {
+	set := commandtest.StatefulSet("etcd")
+	set.Namespace, set.Spec.Replicas = "prod", new(int32(0))
+	set.Annotations = map[string]string{chartAnnotation: "3", releaseAnnotation: "db"}
+	set.Labels = map[string]string{"helm.sh/chart": "etcd-0.3.0"}
+	change(set)
+	return commandtest.JSON(set)
+}
+
+func withSourcePods(c *commandtest.Cluster, pods ...corev1.Pod) {
+	c.OnCall("get pods", func(call commandtest.Call) commandtest.Reply {
+		if call.Context == "east" {
+			return commandtest.Pods(commandtest.Pod("etcd-b-0"))
+		}
+		return commandtest.Pods(pods...)
+	})
+}
+
+// migrated is a source whose release is uninstalled already.
+func migrated() *commandtest.Cluster {
+	c := commandtest.New()
+	for _, kind := range []string{"statefulset", "secret", "configmap", "role", "rolebinding", "serviceaccount"} {
+		c.On("get "+kind, commandtest.Absent)
+	}
+	withSourcePods(c)
+	c.On("get statefulset etcd-b", commandtest.JSON(commandtest.StatefulSet("etcd-b")))
+	c.On("get configmap etcd-b-usher", record(map[string]string{"cluster-id": "c1"}))
+	c.On("get configmap etcd-usher", record(map[string]string{"cluster-id": "c1", "moved-away": "true"}))
+	c.On("get configmap etcd-secrets", commandtest.JSON(corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Labels: generated}, Data: map[string]string{"etcd-ca": "the bundle"}}))
+	c.On("get secret etcd-ca", commandtest.JSON(corev1.Secret{}))
+	c.On("get secret etcd-auth", commandtest.JSON(corev1.Secret{})) // the user's own
+	c.On("get secret etcd-peer-tls", commandtest.JSON(corev1.Secret{ObjectMeta: metav1.ObjectMeta{Labels: generated}}))
+	c.On("get secret etcd-users", commandtest.JSON(corev1.Secret{Data: map[string][]byte{"users.json": []byte("{}")}}))
+	c.On("get serviceaccount etcd", commandtest.JSON(corev1.ServiceAccount{})) // likewise
+	c.On("get networkpolicy", commandtest.Prints("{}"))
+	c.On("get pvc", commandtest.JSON(corev1.PersistentVolumeClaimList{Items: []corev1.PersistentVolumeClaim{
+		claim("data-etcd-0", "etcd"), claim("wal-etcd-0", "etcd"), claim("data-etcd-b-0", "etcd"), claim("data-my-etcd-0", "etcd"),
+		claim("data-etcd-1", "other")}}))
+	c.On("etcd-usher verify", commandtest.Prints(`{"ok":true}`))
+	return c
+}
+
+// fakeHelm lists one release of this chart, and returns a function that reads its calls.
+func fakeHelm(t *testing.T, chart string, uninstallStatus string) func() string {
+	program := filepath.Join(t.TempDir(), "helm")
+	script := "#!/bin/sh\necho \"$*\" >>\"$0.calls\"\necho '[{\"name\":\"db\",\"chart\":\"" + chart + "\"}]'\n" +
+		"[ \"$5\" = list ] || exit " + uninstallStatus + "\n"
+	if err := os.WriteFile(program, []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("HELM_BIN", program)
+	return func() string {
+		calls, _ := os.ReadFile(program + ".calls")
+		return string(calls)
+	}
+}
+
+func TestOnlyTheSourcesOwnObjectsAreDeletedAndTheRecordLast(t *testing.T) {
+	outcome := migrated().Run(t, Command, sites+" --yes")
+	outcome.Expect(cli.Success, "The source etcd is deleted")
+	outcome.ExpectChanges(claims, objects, recordAlone)
+	for _, call := range outcome.Called("delete") {
+		if call.Context != "west" {
+			t.Errorf("%s ran in context %s", call.Line, call.Context)
+		}
+	}
+}
+
+func TestNothingIsDeletedWithoutConsent(t *testing.T) {
+	for flag, code := range map[string]cli.Code{"": cli.Usage, "--dry-run": cli.Success} {
+		outcome := migrated().Run(t, Command, sites+" "+flag)
+		outcome.Expect(code, "the claims data-etcd-0 wal-etcd-0")
+		outcome.ExpectChanges()
+	}
+}
+
+func TestNothingIsDeletedUnlessTheSourceHasMigratedToARunningTarget(t *testing.T) {
+	withRecord := func(reply commandtest.Reply) func(*commandtest.Cluster) {
+		return func(c *commandtest.Cluster) { c.On("get configmap etcd-usher", reply) }
+	}
+	withSet := func(change func(*appsv1.StatefulSet)) func(*commandtest.Cluster) {
+		return func(c *commandtest.Cluster) { c.On("get statefulset etcd", sourceSet(change)) }
+	}
+	reader := commandtest.Pod("reader-0", func(pod *corev1.Pod) {
+		pod.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-etcd-0"}}}}
+	})
+	for want, change := range map[string]func(*commandtest.Cluster){
+		"has 2 replicas":          withSet(func(set *appsv1.StatefulSet) { set.Spec.Replicas = new(int32(2)) }),
+		"is not from charts/etcd": withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, chartAnnotation) }),
+		"could create it again":   withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, releaseAnnotation) }),
+		"still has a pod":         func(c *commandtest.Cluster) { withSourcePods(c, commandtest.Pod("etcd-0", commandtest.Terminating)) },
+		"reader-0 uses the claim": func(c *commandtest.Cluster) { withSourcePods(c, reader) },
+		"no set record":           withRecord(commandtest.Absent),
+		"had the cluster c2":      withRecord(record(map[string]string{"cluster-id": "c2", "moved-away": "true"})),
+		"may only be paused":      withRecord(record(map[string]string{"cluster-id": "c1", "moved-away": "false"})),
+		"has recorded no cluster": func(c *commandtest.Cluster) { c.On("get configmap etcd-b-usher", record(nil)) },
+		"may still be needed": func(c *commandtest.Cluster) {
+			c.On("etcd-usher verify", commandtest.Reply{Out: `{"ok":false}`, Code: 4})
+		},
+	} {
+		c := migrated()
+		change(c)
+		outcome := c.Run(t, Command, sites+" --yes")
+		outcome.Expect(cli.Refused, want)
+		outcome.ExpectChanges()
+	}
+}
+
+func TestAFailedReadIsNoProofOfAbsence(t *testing.T) {
+	for _, read := range []string{"get statefulset etcd", "get configmap etcd-usher", "get pods", "get pvc", "get secret etcd-ca"} {
+		c := migrated()
+		c.On(read, commandtest.Unreachable)
+		outcome := c.Run(t, Command, sites+" --yes")
+		outcome.Expect(cli.Failed, "Nothing was changed")
+		outcome.ExpectChanges()
+	}
+}
+
+func TestOnlyAReleaseOfItsOwnIsUninstalled(t *testing.T) {
+	for _, test := range []struct {
+		name, chart, status, label string
+		code                       cli.Code
+		isUninstalled              bool
+	}{
+		{"its own", "etcd-0.3.0", "0", "team", cli.Success, true},
+		{"Helm fails", "etcd-0.3.0", "1", "team", cli.Failed, true},
+		{"a subchart", "shop-1.0.0", "0", "team", cli.Refused, false},
+		{"Flux", "etcd-0.3.0", "0", "helm.toolkit.fluxcd.io/name", cli.Refused, false},
+	} {
+		c, calls := migrated(), fakeHelm(t, test.chart, test.status)
+		c.On("get statefulset etcd", sourceSet(func(set *appsv1.StatefulSet) { set.Labels[test.label] = "db" }))
+		outcome := c.Run(t, Command, sites+" --yes")
+		outcome.Expect(test.code)
+		if strings.Contains(calls(), "--kube-context west -n prod uninstall db") != test.isUninstalled {
+			t.Errorf("%s: Helm got:\n%s", test.name, calls())
+		}
+		if test.code != cli.Success {
+			outcome.ExpectChanges()
+		}
+	}
+}
+
+func TestASecretThatAPodUsesStays(t *testing.T) {
+	usesCA := func(pod *corev1.Pod) {
+		pod.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "etcd-ca"}}}}
+	}
+	c := migrated()
+	withSourcePods(c, commandtest.Pod("etcd-b-0", usesCA))
+	outcome := c.Run(t, Command, sites+" --yes")
+	outcome.Expect(cli.Success, "secret/etcd-ca stays, because the pod etcd-b-0 uses it")
+	outcome.ExpectChanges(claims, strings.Replace(objects, "secret/etcd-ca ", "", 1), recordAlone)
+}
+
+func TestTheRecordOutlivesAFailedDeletion(t *testing.T) {
+	c := migrated()
+	c.On("delete secret/etcd-ca", commandtest.Forbidden)
+	outcome := c.Run(t, Command, sites+" --yes")
+	outcome.Expect(cli.Failed, "To resume")
+	outcome.ExpectChanges(claims, objects)
+}
+
+func TestARepeatedCommandSucceeds(t *testing.T) {
+	c := migrated()
+	c.On("get configmap etcd-usher", commandtest.Absent)
+	c.On("get pvc", commandtest.Prints(`{"items":[]}`))
+	outcome := c.Run(t, Command, sites+" --yes")
+	outcome.Expect(cli.Success, "There is no StatefulSet etcd")
+	outcome.ExpectChanges()
+}

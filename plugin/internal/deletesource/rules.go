@@ -1,0 +1,178 @@
+package deletesource
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"etcd-usher/plugin/internal/site"
+)
+
+const (
+	chartAnnotation   = "etcd-usher.io/replica-count" // only charts/etcd sets it
+	releaseAnnotation = "meta.helm.sh/release-name"
+	managerLabel      = "app.kubernetes.io/managed-by"
+	manualSteps       = `docs/migrate-manually.md, "7. Delete the source"`
+)
+
+// source is what is left of the migration's source.
+type source struct {
+	name   string
+	set    *appsv1.StatefulSet // nil if it does not exist
+	record *corev1.ConfigMap   // likewise
+	pods   []corev1.Pod        // all of the namespace
+	claims []corev1.PersistentVolumeClaim
+}
+
+// problem says why the source may still be needed, and what to do. It is empty if all its members have left this cluster.
+func (s source) problem(targetCluster string) string {
+	switch {
+	case s.set != nil && site.Replicas(s.set) > 0:
+		return fmt.Sprintf("the source %s has %d replicas. Finish the migration, or check that --from names the source", s.name, site.Replicas(s.set))
+	case slices.ContainsFunc(s.pods, s.isMember):
+		return fmt.Sprintf("the source %s still has a pod. Wait until it has terminated", s.name)
+	case s.record == nil || s.record.Data["cluster-id"] == "":
+		return fmt.Sprintf("no set record shows which cluster the volumes of %s belong to. Follow %s", s.name, manualSteps)
+	case s.record.Data["cluster-id"] != targetCluster:
+		return fmt.Sprintf("the source %s had the cluster %s, and the target has %s. Check --from. After a restore at the target, follow %s",
+			s.name, s.record.Data["cluster-id"], targetCluster, manualSteps)
+	case s.record.Data["moved-away"] != "true":
+		return fmt.Sprintf("the set record of %s does not show that it has migrated away, so it may only be paused. If it has, follow %s",
+			s.name, manualSteps)
+	case s.set != nil && s.set.Annotations[chartAnnotation] == "":
+		return fmt.Sprintf("the source %s is not from charts/etcd. Follow %s", s.name, manualSteps)
+	}
+	return ""
+}
+
+func (s source) isMember(pod corev1.Pod) bool { return s.hasOrdinalAfter("", pod.Name) }
+
+func (s source) hasOrdinalAfter(prefixPattern, name string) bool {
+	return regexp.MustCompile("^" + prefixPattern + regexp.QuoteMeta(s.name) + "-[0-9]+$").MatchString(name)
+}
+
+// ownClaims checks the label too, because another chart may use the same names.
+func (s source) ownClaims() []string {
+	var names []string
+	for _, claim := range s.claims {
+		if s.hasOrdinalAfter("(data|wal)-", claim.Name) && claim.Labels["app.kubernetes.io/component"] == "etcd" {
+			names = append(names, claim.Name)
+		}
+	}
+	return names
+}
+
+func (s source) isGone() bool { return s.set == nil && s.record == nil && len(s.ownClaims()) == 0 }
+
+// release is one entry of `helm list -o json`.
+type release struct {
+	Name  string `json:"name"`
+	Chart string `json:"chart"`
+}
+
+// isOwnRelease is true if uninstalling the release removes only this chart's objects, and for good. Flux would install
+// it again, and without its set record it would then bootstrap an empty cluster.
+func isOwnRelease(set *appsv1.StatefulSet, releases []release) bool {
+	for key := range set.Labels {
+		if strings.HasPrefix(key, "helm.toolkit.fluxcd.io/") {
+			return false
+		}
+	}
+	return slices.ContainsFunc(releases, func(each release) bool {
+		return each.Name == set.Annotations[releaseAnnotation] && strings.ReplaceAll(each.Chart, "+", "_") == set.Labels["helm.sh/chart"]
+	})
+}
+
+// object is named as kubectl takes it.
+type object struct{ kind, name string }
+
+func (o object) String() string { return o.kind + "/" + o.name }
+
+// candidates are the objects that can outlive a release. The inventory follows the Secrets that it lists.
+func (s source) candidates() []object {
+	var objects []object
+	for _, suffix := range []string{"-ca", "-server-tls", "-peer-tls", "-auth", "-jwt", "-users"} {
+		objects = append(objects, object{"secret", s.name + suffix})
+	}
+	return append(objects, s.inventory(), object{"networkpolicy", s.name + "-migration"},
+		object{"rolebinding", s.name + "-usher"}, object{"role", s.name + "-usher"},
+		object{"serviceaccount", s.name + "-usher"}, object{"serviceaccount", s.name})
+}
+
+func (s source) inventory() object { return object{"configmap", s.name + "-secrets"} }
+
+// content is what the rules need of an object. The values in `data` are discarded, because they may be secret.
+type content struct {
+	Metadata metav1.ObjectMeta  `json:"metadata"`
+	Data     map[string]ignored `json:"data"`
+}
+
+type ignored struct{}
+
+func (*ignored) UnmarshalJSON([]byte) error { return nil }
+
+// isOurs is false for an object of the user or of cert-manager that has such a name. A Secret that an earlier migration
+// has copied has no label, but the inventory lists it, or it has the agents' file of users.
+func isOurs(found object, existing content, inventory map[string]string) bool {
+	metadata := existing.Metadata
+	_, hasUsers := existing.Data["users.json"]
+	switch found.kind {
+	case "networkpolicy":
+		return true
+	case "secret", "configmap":
+		return metadata.Labels[managerLabel] == "etcd-usher" || inventory[found.name] != "" || hasUsers
+	}
+	return metadata.Labels[managerLabel] == "Helm" && metadata.Annotations["helm.sh/resource-policy"] == "keep"
+}
+
+// userOf returns a pod that has not ended and names the object, or nothing.
+func (s source) userOf(used object) string {
+	for _, pod := range s.pods {
+		hasEnded := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+		if !hasEnded && slices.Contains(objectsOf(pod.Spec), used) {
+			return pod.Name
+		}
+	}
+	return ""
+}
+
+func objectsOf(pod corev1.PodSpec) []object {
+	objects := []object{{"serviceaccount", pod.ServiceAccountName}}
+	for _, volume := range pod.Volumes {
+		objects = append(objects, objectsOfVolume(volume)...)
+	}
+	for _, container := range slices.Concat(pod.InitContainers, pod.Containers) {
+		for _, from := range container.EnvFrom {
+			if from.SecretRef != nil {
+				objects = append(objects, object{"secret", from.SecretRef.Name})
+			}
+		}
+		for _, variable := range container.Env {
+			if variable.ValueFrom != nil && variable.ValueFrom.SecretKeyRef != nil {
+				objects = append(objects, object{"secret", variable.ValueFrom.SecretKeyRef.Name})
+			}
+		}
+	}
+	return objects
+}
+
+func objectsOfVolume(volume corev1.Volume) (objects []object) {
+	switch {
+	case volume.PersistentVolumeClaim != nil:
+		return []object{{"pvc", volume.PersistentVolumeClaim.ClaimName}}
+	case volume.Secret != nil:
+		return []object{{"secret", volume.Secret.SecretName}}
+	case volume.Projected != nil:
+		for _, part := range volume.Projected.Sources {
+			if part.Secret != nil {
+				objects = append(objects, object{"secret", part.Secret.Name})
+			}
+		}
+	}
+	return objects
+}
