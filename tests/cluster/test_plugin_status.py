@@ -40,12 +40,12 @@ def test_whoever_answers_tells_of_all(types):
     assert done.returncode == 0, done
     table, _, sides = done.stdout.rpartition("\n\n")
     assert "etcd-0" in table and "healthy" in table and "1 voter, 1 healthy" in table
-    assert sides.splitlines() == ["east: cannot list the pods: Unable to connect to the server: dial tcp: i/o timeout", "north: no pod runs etcd-usher",
+    assert sides.splitlines()[:-1] == ["east: cannot list the pods: Unable to connect to the server: dial tcp: i/o timeout", "north: no pod runs etcd-usher",
                                   "west: 1 of 2 pods ready"]
 
 
 def test_by_default_the_current_context(types):
-    assert types().stdout.endswith("\n\nwest: 1 of 2 pods ready\n")
+    assert "\n\nwest: 1 of 2 pods ready\n  etcd-1 is not ready" in types().stdout
 
 
 def test_nobody_answers(types):

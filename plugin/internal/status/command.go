@@ -16,7 +16,8 @@ import (
 
 const help = `usage: kubectl usher status [--contexts CONTEXT,...] [-n NAMESPACE] [FLAGS]
 
-Shows all members of an etcd cluster, and how many can fail before it loses its quorum.
+Shows all members of an etcd cluster, and how many can fail before it loses its quorum. It also
+says why a pod is not ready, and how to continue an unfinished procedure, such as a CA rotation.
 
 examples:
   kubectl usher status -n prod
@@ -72,7 +73,9 @@ func (s *status) run(ctx context.Context, _ []string) error {
 	s.Progressf("asking the pods in %s", strings.Join(names, ","))
 	var found reports
 	if !s.watches {
+		awaitDetails := s.observeDetails(ctx, seen)
 		found = s.askAgents(ctx, seen)
+		awaitDetails()
 	} else if watched, ok := s.findWatched(ctx, seen); ok {
 		return s.watch(ctx, watched)
 	}
@@ -85,7 +88,7 @@ func (s *status) run(ctx context.Context, _ []string) error {
 	}
 	s.showPods(ctx, seen)
 	if len(found.clusters) == 0 {
-		return cli.Failf("no agent responded in any of these contexts. etcd itself may still be serving clients")
+		return noReport(seen)
 	}
 	return cli.Failf("the state of these StatefulSets is unknown: %s", strings.Join(found.unknown, " "))
 }
@@ -117,6 +120,14 @@ func (s *status) show(seen []observation, found reports) {
 		}
 		for _, each := range seen {
 			s.Say(summaryOf(each, s.set))
+			for _, cause := range each.causes {
+				s.Say("  " + cause)
+			}
+		}
+		for _, each := range seen {
+			for _, begun := range each.unfinished {
+				s.Sayf("Unfinished in %s: %s %s.\n  Next, %s", each.client.Context, begun.Set, begun.State, begun.Next)
+			}
 		}
 	}
 	if at := slices.IndexFunc(seen, func(each observation) bool { return each.warning != "" }); at >= 0 {

@@ -1,8 +1,10 @@
 package status
 
 import (
+	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"etcd-usher/plugin/internal/cli"
@@ -12,6 +14,7 @@ import (
 func newCluster() *fake.Cluster {
 	c := fake.New()
 	c.On("get services", fake.Forbidden)
+	c.On("get statefulsets", fake.Forbidden)
 	c.On("-o wide", fake.Prints("the table of kubectl\n"))
 	c.On("status --output=json", fake.Prints(`{"cluster_id":"c1"}`))
 	return c
@@ -76,4 +79,41 @@ func TestAWatchPassesOnTheStreamAndTheExitCode(t *testing.T) {
 
 func TestTheCredentialsOfOneClusterAreNotSentToAnother(t *testing.T) {
 	(&fake.Cluster{}).Run(t, Command, "--contexts west,east --token=secret").Expect(cli.Usage, "--token would apply to all contexts")
+}
+
+func TestAnUnreadyPodHasItsCause(t *testing.T) {
+	withState := func(container string, state corev1.ContainerState) func(*corev1.Pod) {
+		return func(pod *corev1.Pod) {
+			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: container, State: state}}
+		}
+	}
+	running := withState("usher", corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})
+	pulling := withState("etcd", corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}})
+	c := newCluster()
+	c.SetPods(fake.Pod("etcd-0"), fake.Pod("etcd-1", fake.Unready, running), fake.Pod("etcd-2", fake.Unready, pulling), fake.Pod("etcd-3", fake.Unready, running))
+	c.On("status --output=table", fake.Prints("the table\n"))
+	c.On("exec etcd-1", fake.Prints(`{"ready":false,"ready_reason":"unready-learner","ready_sentence":"it is a learner"}`))
+	c.On("exec etcd-3", fake.Reply{Blocks: true})
+	done := c.Run(t, Command, "")
+	done.Expect(cli.Success, "1 of 4 pods ready\n  etcd-1 is not ready: it is a learner (unready-learner)\n"+
+		"  etcd-2 is not ready: its container etcd is in ImagePullBackOff\n  etcd-3 is not ready. For its events")
+	if done.Elapsed > causeLimit {
+		t.Errorf("it took %v", done.Elapsed)
+	}
+}
+
+func TestWithoutPodsNothingIsSaidToServe(t *testing.T) {
+	source := fake.StatefulSet("etcd")
+	source.Spec.Replicas = new(int32(0))
+	source.Spec.Template.Spec.InitContainers[0].Env = []corev1.EnvVar{{Name: "USHER_SET_RECORD", Value: "configmap:etcd-usher"}}
+	for want, sets := range map[string][]appsv1.StatefulSet{"get statefulsets -A": {}, "Next, run `kubectl usher delete-source": {*source}} {
+		c := newCluster()
+		c.SetPods()
+		c.On("get statefulsets", fake.JSON(appsv1.StatefulSetList{Items: sets}))
+		c.On("get configmap etcd-usher", fake.JSON(corev1.ConfigMap{Data: map[string]string{"moved-away": "true"}}))
+		done := c.Run(t, Command, "")
+		if done.Expect(cli.Failed, want); strings.Contains(done.Err, "serving") {
+			t.Error(done.Err)
+		}
+	}
 }

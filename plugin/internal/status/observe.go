@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -17,6 +18,8 @@ import (
 const (
 	requestTimeout = "--request-timeout=10s"
 	jsonFlag       = "--output=json"
+	// causeLimit is short, because the pod's node may have failed, and the table waits for the causes.
+	causeLimit = 3 * time.Second
 )
 
 // observeAll reads the contexts concurrently, because an unreachable cluster takes 10 s to time out.
@@ -37,6 +40,43 @@ func (s *status) observeAll(ctx context.Context, contexts []string) []observatio
 	}
 	reads.Wait()
 	return seen
+}
+
+// observeDetails adds the unfinished procedures and the causes to `seen`. The result waits for both.
+func (s *status) observeDetails(ctx context.Context, seen []observation) (wait func()) {
+	var reads sync.WaitGroup
+	unfinished, causes := make([][]procedure, len(seen)), make([][]string, len(seen))
+	for i, each := range seen {
+		if each.failure != "" {
+			continue
+		}
+		reads.Go(func() { unfinished[i] = findProcedures(ctx, each, s.set) })
+		unready := unreadyPods(each.pods)
+		causes[i] = make([]string, len(unready))
+		for j, pod := range unready {
+			reads.Go(func() { causes[i][j] = s.causeOf(ctx, each.client, pod) })
+		}
+	}
+	return func() {
+		reads.Wait()
+		for i := range seen {
+			seen[i].unfinished, seen[i].causes = unfinished[i], causes[i]
+		}
+	}
+}
+
+// causeOf is a line about an unready pod. JSON has no such lines.
+func (s *status) causeOf(ctx context.Context, client kubectl.Client, pod corev1.Pod) string {
+	cause := causeInKubernetes(pod)
+	if cause == "" && hasRunningAgent(pod) && !s.JSON {
+		own := agent.Agent{Site: site.Site{Kubectl: client.Quiet()}, Pod: pod.Name, Container: site.SidecarContainer}
+		output, _ := own.Query(ctx, causeLimit, "status", jsonFlag) // a failure leaves the cause unknown
+		cause = causeInReport(output)
+	}
+	if cause == "" {
+		return pod.Name + " is not ready. For its events, run: " + client.Printed("describe", "pod", pod.Name)
+	}
+	return pod.Name + " is not ready: " + cause
 }
 
 func (s *status) askAgents(ctx context.Context, seen []observation) reports {

@@ -20,6 +20,9 @@ type observation struct {
 	pods    []corev1.Pod // those with the agent, also terminating ones
 	failure string       // why the pods are unknown; empty if they were listed
 	warning string       // about the DNS names of a migration
+
+	causes     []string // a line for each unready pod
+	unfinished []procedure
 }
 
 // report is the status of one etcd cluster, as an agent has printed it.
@@ -152,6 +155,8 @@ type contextResult struct {
 	Pods  *int    `json:"pods"` // null if they are unknown
 	Ready *int    `json:"ready"`
 	Error *string `json:"error"`
+
+	Unfinished []procedure `json:"unfinished,omitempty"`
 }
 
 // resultOf is the report of the first cluster, with the contexts and the other clusters.
@@ -162,7 +167,7 @@ func resultOf(seen []observation, found reports) agent.Extended {
 		OtherClusters []json.RawMessage `json:"other_clusters,omitzero"`
 	}{OK: found.isComplete()}
 	for _, each := range seen {
-		row := contextResult{Name: each.client.Context, Error: cli.Nullable(each.failure)}
+		row := contextResult{Name: each.client.Context, Error: cli.Nullable(each.failure), Unfinished: each.unfinished}
 		if each.failure == "" {
 			row.Pods, row.Ready = new(len(each.pods)), new(countReady(each.pods))
 		}
@@ -178,4 +183,16 @@ func resultOf(seen []observation, found reports) agent.Extended {
 		}
 	}
 	return agent.Extended{Fields: fields, Object: found.clusters[0].output}
+}
+
+// noReport is the error if no agent has responded.
+func noReport(seen []observation) error {
+	mayHavePods := slices.ContainsFunc(seen, func(each observation) bool { return each.failure != "" || len(each.pods) > 0 })
+	switch {
+	case mayHavePods:
+		return cli.Failf("no agent responded in any of these contexts. etcd itself may still be serving clients")
+	case slices.ContainsFunc(seen, func(each observation) bool { return len(each.unfinished) > 0 }):
+		return &cli.Error{Code: cli.Failed} // the procedure is the cause, and its next step is the last line
+	}
+	return cli.Failf("there is no pod to ask. To find the namespace, run: %s", seen[0].client.In(seen[0].client.Context, "").Printed("get", "statefulsets", "-A"))
 }
