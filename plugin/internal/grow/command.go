@@ -110,6 +110,10 @@ func (g *growth) unreadableSet() error {
 func (g *growth) expand(ctx context.Context, claims []string) error {
 	expansion := destructive.ExpandClaims(g.where.Kubectl, claims, g.size.typed)
 	if expansion.Rehearse(ctx) != nil {
+		if name := g.findUnbound(ctx, claims); name != "" {
+			return cli.Refusef("the claim %s has no volume yet, so it cannot grow. %s To see why, run: %s",
+				name, g.State(), g.where.Kubectl.Printed("describe", "pvc", name))
+		}
 		return cli.Refusef("Kubernetes refuses that change. If the volumes must shrink or cannot expand, "+
 			"see docs/storage.md, \"Change the storage class\". %s", g.State())
 	}
@@ -122,6 +126,17 @@ func (g *growth) expand(ctx context.Context, claims []string) error {
 		return cli.Failf("cannot change all claims. %s", g.State())
 	}
 	return nil
+}
+
+// findUnbound is empty unless a claim is known to be Pending.
+func (g *growth) findUnbound(ctx context.Context, claims []string) string {
+	for _, name := range claims {
+		claim, err := kubectl.Get[corev1.PersistentVolumeClaim](ctx, g.where.Kubectl.Quiet(), "pvc", name)
+		if err == nil && claim.Status.Phase == corev1.ClaimPending {
+			return name
+		}
+	}
+	return ""
 }
 
 // awaitCapacity keeps waiting after a failed read, whose cause kubectl prints.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"etcd-usher/plugin/internal/cli"
@@ -55,6 +56,9 @@ func TestNoClaimGrowsWithoutConsentAndARehearsal(t *testing.T) {
 	done = c.Run(t, Command, "16Gi --yes")
 	done.Expect(cli.Refused, "Kubernetes refuses that change", cli.NothingChanged)
 	done.ExpectChanges()
+
+	c.On("get pvc data-etcd-1", fake.JSON(corev1.PersistentVolumeClaim{Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimPending}}))
+	c.Run(t, Command, "16Gi --yes").Expect(cli.Refused, "the claim data-etcd-1 has no volume yet")
 }
 
 func TestTheStatefulSetIsRecreatedOnlyAfterAllChecks(t *testing.T) {

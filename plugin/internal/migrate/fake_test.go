@@ -40,6 +40,7 @@ type fakeCluster struct {
 	questions []string // the arguments of `etcd-usher move`
 	created   []byte   // the input of the last `kubectl create`
 	output    strings.Builder
+	warnings  strings.Builder
 }
 
 // newCluster is in the middle of a migration: each site has one member.
@@ -79,7 +80,7 @@ func (f *fakeCluster) failCalls(text string, err error) {
 // migrate runs the command on a simulated clock, and cancels it after ten minutes.
 func (f *fakeCluster) migrate(t *testing.T) (err error) {
 	synctest.Test(t, func(t *testing.T) {
-		env := command.NewEnv(cli.Streams{Out: &f.output, Err: io.Discard})
+		env := command.NewEnv(cli.Streams{Out: &f.output, Err: &f.warnings})
 		env.Kubectl.Fake, env.Context, env.DryRun = f.run, "here", f.isDryRun
 		m := &migration{Env: env, options: f.options, selection: pair.Selection{Env: env, FromSet: "old", ToSet: "new"}}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute+pollEvery/2) // between two polls

@@ -82,6 +82,18 @@ func TestNoPodIsDeletedIfTheSignalExists(t *testing.T) {
 	f.expect(t, cli.Success, "scale statefulset new --replicas=2")
 }
 
+func TestAMissingSecretIsNamedBeforeThePodsWaitForIt(t *testing.T) {
+	f := newCluster(answer(stepScaleGaining, 2), answer(stepSwitchClients, 0))
+	withSignal(f.target)
+	for _, secret := range []corev1.SecretVolumeSource{{SecretName: "new-auth"}, {SecretName: "backups", Optional: new(true)}} {
+		f.target.Spec.Template.Spec.Volumes = append(f.target.Spec.Template.Spec.Volumes, corev1.Volume{VolumeSource: corev1.VolumeSource{Secret: &secret}})
+	}
+	err := f.migrate(t)
+	if said := f.warnings.String(); err != nil || !strings.Contains(said, "the Secret new-auth does not exist") || strings.Contains(said, "backups") {
+		t.Errorf("got %v, and:\n%s", err, said)
+	}
+}
+
 func TestNoHelperPodStartsWhileAPodOfTheTargetCan(t *testing.T) {
 	f := newCluster(answer(stepDone, 0))
 	f.pods[1] = waitingPod("new-0")

@@ -41,7 +41,19 @@ func (m *migration) ensureSignal(ctx context.Context, where site.Site) error {
 	if m.DryRun {
 		return nil
 	}
+	m.warnOfMissingSecrets(ctx, where, set)
 	return createSignal(ctx, where, set)
+}
+
+// warnOfMissingSecrets names what would otherwise show only in the events of a pod. The chart's Job may still create
+// such a Secret, so the migration goes on. A Secret that cannot be read is not known to be missing.
+func (m *migration) warnOfMissingSecrets(ctx context.Context, where site.Site, set *appsv1.StatefulSet) {
+	for _, name := range requiredSecrets(set) {
+		if _, err := kubectl.Get[struct{}](ctx, where.Kubectl.Quiet(), "secret", name); errors.Is(err, kubectl.ErrNotFound) {
+			m.Warnf("the pods of %s cannot start, because the Secret %s does not exist. "+
+				"To copy the source's Secrets, repeat `kubectl usher values` with --prepare.", where.Set, name)
+		}
+	}
 }
 
 // createSignal replaces the waiting pods first, because they may have an outdated template, and because the kubelet

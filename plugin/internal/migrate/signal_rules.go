@@ -23,6 +23,16 @@ func recordOfInit(set *appsv1.StatefulSet) string {
 	return ""
 }
 
+// requiredSecrets returns the Secrets without which the kubelet cannot mount a pod's volumes.
+func requiredSecrets(set *appsv1.StatefulSet) (names []string) {
+	for _, volume := range set.Spec.Template.Spec.Volumes {
+		if secret := volume.Secret; secret != nil && (secret.Optional == nil || !*secret.Optional) {
+			names = append(names, secret.SecretName)
+		}
+	}
+	return names
+}
+
 // neverStarted returns the names of the pods that have no member, because no container has run in them.
 func neverStarted(pods []corev1.Pod) []string {
 	return site.Names(slices.DeleteFunc(slices.Clone(pods), func(pod corev1.Pod) bool { return site.HasStarted(&pod) }))

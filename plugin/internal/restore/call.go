@@ -35,7 +35,11 @@ func (r *restore) call(ctx context.Context, input io.Reader, flags ...string) (a
 	if err := r.agent.RefuseNewerFlags(ctx, flags); err != nil {
 		return answer{}, err
 	}
-	return answer{}, cli.Exitf(cli.Usage, "etcd-usher in %s rejected the command: %s\n%s", r.agent.Pod, reply.Text, r.State())
+	state := r.State()
+	if slices.Contains(flags, yesFlag) && !r.hasLostYes {
+		state = "No restore was requested. Correct the command, and run it again."
+	}
+	return answer{}, cli.Exitf(cli.Usage, "etcd-usher in %s rejected the command: %s\n%s", r.agent.Pod, reply.Text, state)
 }
 
 // callWithSource is call with what the user has asked for, after these flags.

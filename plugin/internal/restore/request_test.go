@@ -101,7 +101,7 @@ func TestARefusalAfterALostAnswerDoesNotClaimThatNothingWasChanged(t *testing.T)
 
 func TestRejectedFlagsAreNotRepeated(t *testing.T) {
 	c := newCluster(1, reply{err: "etcd-usher restore: --gone: no such member\ncommand terminated with exit code 2\n", code: 2})
-	expectError(t, c.run(t, options{isRescue: true}), cli.Usage, "the command: etcd-usher restore: --gone: no such member\nThe restore")
+	expectError(t, c.run(t, options{isRescue: true}), cli.Usage, "the command: etcd-usher restore: --gone: no such member\nNo restore was requested")
 	expectLines(t, "calls", c.asked, "etcd-0 --yes --from-volume")
 }
 
