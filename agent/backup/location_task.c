@@ -142,7 +142,8 @@ static void judge_history(struct location_memory *memory, const struct iteration
     message_set(&warning, "%s", reason_sentence(REASON_STORE_LOST));
     message_seen(&warning, "its oldest snapshot had revision %" PRIu64 ", and now has %" PRIu64,
                  history.earlier_revision, history.revision);
-    message_next(&warning, "find out what has deleted the older files, such as a lifecycle rule");
+    message_next(&warning, "check that all pods share the same directory or bucket. If they do, find out what has "
+                           "deleted the older files, such as a lifecycle rule");
     set_warning(&memory->history_warning, iteration, REASON_STORE_LOST, "BackupMissing", &warning);
 }
 

@@ -124,10 +124,24 @@ static void print_quorum(const struct display *display, const json_t *status, co
         summary_printf(sink, "stale", TONE_WARNING, "the member list was last read %.0f s ago", list_age);
 }
 
+/* That warning has the next step, which includes the return of the voters (agent/sidecar/publish.c). */
+static bool has_outage_warning(const json_t *status)
+{
+    const json_t *warnings = json_object_get(status, "warnings");
+
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const char *warning = json_string_value(json_array_get(warnings, i));
+        if (warning != NULL && strncmp(warning, "no quorum", strlen("no quorum")) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Without a quorum, prints which voters are down, and how many must return. Returns false if that is unknown. */
 static bool print_missing_voters(const struct display *display, const json_t *status, const struct summary_sink *sink)
 {
     json_int_t needed = value_count(json_object_get(status, "cluster"), "quorum"), down = 0;
+    const char *label = has_outage_warning(status) ? "needed" : "next";
     char names[SUMMARY_BYTES / 2] = "";
 
     for (size_t i = 0; i < display->count; i++) {
@@ -146,9 +160,9 @@ static bool print_missing_voters(const struct display *display, const json_t *st
     if (needed <= 0 || down < needed || check_passes(status, "quorum-read"))
         return false;
     if (needed == down)
-        summary_printf(sink, "next", TONE_STRONG, "bring back %s", names);
+        summary_printf(sink, label, TONE_STRONG, "bring back %s", names);
     else
-        summary_printf(sink, "next", TONE_STRONG, "bring back %lld of %s", needed, names);
+        summary_printf(sink, label, TONE_STRONG, "bring back %lld of %s", needed, names);
     return true;
 }
 
@@ -405,8 +419,8 @@ static void print_disks(const struct display *display, const json_t *status, con
             snprintf(commit, sizeof commit, ", and a database commit %.1f ms",
                      value_seconds(disk, "commit_seconds") * 1000);
         if (json_text_is(disk, "state", "stalled"))
-            summary_printf(sink, "disk", TONE_BAD, "%s completes no write to its disk: check its volume and its node",
-                           name);
+            summary_printf(sink, "disk", TONE_BAD,
+                           "%s completes no write to its disk: check its volume, node and network", name);
         else if (json_text_is(disk, "state", "slow"))
             summary_printf(sink, "disk", TONE_WARNING, "%s has a slow disk: on average a WAL fsync takes %.1f ms%s",
                            name, value_seconds(disk, "fsync_seconds") * 1000, commit);

@@ -1,6 +1,7 @@
 """Compressed and encrypted backups. Debian's age is the reference, in both directions."""
 import base64
 import gzip
+import json
 import os
 import pty
 import random
@@ -101,6 +102,8 @@ def test_a_bootstrap_reports_a_missing_key_in_a_short_line(bed, key):
     wait_until(lambda: log.exists() and "no-snapshot" in log.read_text(), "init waits for the snapshot")
     line, = [line for line in log.read_text().splitlines() if "the backup is encrypted, and no private key" in line]
     assert "restore.decryptionKeySecret" in line and len(line) < 450, line
+    waiting = next(line for line in log.read_text().splitlines() if "no-snapshot" in line)
+    assert "restore.decryptionKeySecret" in json.loads(waiting)["next"], waiting
 
 
 def test_key_files_as_people_save_them(bed, check, key, other):

@@ -230,7 +230,7 @@ def test_the_errors_of_an_outage_end_when_the_voters_return(bed):
     client.HEADERS["Grpc-Metadata-Hasleader"] = "true"  # as a client does that requires a leader
     assert errors_in(refusal(first.client, "/v3/kv/range", key())) == ["etcdserver: no leader"]
     client.HEADERS.clear()
-    wait_until(lambda: "next bring back 1 of etcd-1, etcd-2" in status_table(first), lambda: status_table(first))
+    wait_until(lambda: "bring back 1 of etcd-1, etcd-2" in status_table(first), lambda: status_table(first))
 
     for pod in (second, third):
         pod.start()

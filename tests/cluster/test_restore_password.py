@@ -163,3 +163,21 @@ def test_the_command_does_not_use_its_token_of_the_old_cluster(bed, deploy):
         put(pod, f"later-{number}")
     done = west.exec(pod, "restore", snapshot, "--yes", "--timeout=60s")
     assert done.returncode == 0 and b"timed out" not in done.stdout and b"auth token" not in done.stdout, done
+
+
+def test_a_lost_password_is_reset_through_a_volume(bed, deploy):
+    """docs/security.md, "If root's password is lost". The agents get another password while the cluster is paused, as in a reinstall."""
+    pods = new_pods(bed, 3)
+    west = start_with_auth(deploy(pods))
+    put_on_disk(pods, "kept")
+    west.scale_to_zero()
+    (bed.folder / "password").write_text("generated again")
+    west.replicas = 3
+    wait_until(lambda: all("--reset-root-password" in log_of(pod) for pod in pods), "the agents name the way out")
+    saved = west.exec(pods[0], "snapshot", "-", "--from-volume")
+    assert saved.returncode == 0 and b"revision" in saved.stderr, saved.stderr
+    (bed.folder / "volume.db").write_bytes(saved.stdout)
+    assert west.kubectl.usher("restore", "--from", bed.folder / "volume.db", RESET_PASSWORD, "--yes").outcome == COMPLETE
+    client.ROOT_PASSWORD[:] = ["generated again"]
+    client.HEADERS_OF.clear()
+    assert "kept" in read_keys(pods[0].client)

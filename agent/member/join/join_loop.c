@@ -40,6 +40,7 @@ static void write_message(struct usher *usher, const struct join_decision *decis
         .data_dir = usher->settings->data_dir,
         .pod_namespace = usher->settings->pod_namespace,
         .wait_details = wait_details,
+        .restore_advice = decision->reason == REASON_NO_SNAPSHOT ? usher->observed.fetch.remedy : NULL,
     };
 
     if (decision->reason == REASON_ETCD_LIVES_UNPLANNED && wal_etcd_holds_lock(usher->settings->data_dir) == TRI_YES) {

@@ -16,11 +16,11 @@ static const struct job fetch_job = {.command = "fetch-snapshot", .inherits_inpu
 /* Flattens the message's parts into one, because it becomes the evidence of another message. */
 static void note_failure(struct fetch_watch *fetch, const struct message *message, int64_t now_ms)
 {
-    struct message_parts parts = message_parts(message);
+    struct message_part next = message_parts(message).next;
 
-    snprintf(fetch->problem, sizeof fetch->problem, "%.*s%s%.*s%s%.*s", (int)parts.headline.bytes, parts.headline.at,
-             parts.seen.bytes > 0 ? ": " : "", (int)parts.seen.bytes, parts.seen.at,
-             parts.next.bytes > 0 ? "; to fix it: " : "", (int)parts.next.bytes, parts.next.at);
+    message_quote(message, fetch->problem, sizeof fetch->problem);
+    snprintf(fetch->remedy, sizeof fetch->remedy, "%.*s%s", (int)next.bytes, next.at,
+             next.bytes > 0 ? ". The agent retries automatically" : "");
     fetch->again_at_ms = now_ms + AGAIN_MS;
 }
 
@@ -57,8 +57,10 @@ enum restore_state observe_fetch(struct usher *usher, const char *path)
         message_parse_line(&err.message, retried_failure);
     if (state == JOB_FAILED || retried_failure != NULL)
         note_failure(&observed->fetch, &err.message, now_ms);
-    if (state != JOB_RUNNING && access(path, F_OK) == 0)
+    if (state != JOB_RUNNING && access(path, F_OK) == 0) {
+        observed->fetch.remedy[0] = '\0';
         return RESTORE_READY;
+    }
     if (usher->is_sidecar && !usher->settings->with_init) /* `init` fetches it */
         return RESTORE_UNKNOWN;
     if (retried_failure != NULL ||

@@ -72,6 +72,8 @@ void restore_add_backup_command(struct bounded_text *text, const struct settings
     begin_command(text, settings, &source);
     if (revision > 0)
         bounded_text_printf(text, " --to-revision=%" PRIu64, revision);
+    if (settings->tls.password_file[0] != '\0') /* a reinstalled release may have generated another password */
+        bounded_text_add_c(text, " --reset-root-password");
     end_command(text, settings);
 }
 

@@ -57,6 +57,7 @@ struct fetch_watch {
     int64_t began_at_ms;
     int64_t again_at_ms;                /* of the next attempt, after a failure */
     char problem[RESTORE_STATUS_BYTES]; /* of that failure */
+    char remedy[RESTORE_STATUS_BYTES];  /* its own next step; "" = it has none, or the snapshot has arrived since */
 };
 
 /* What observe*.c keeps besides the facts. */

@@ -4,8 +4,8 @@
 #define USHER_REASONS_BOOTSTRAP(X)                                                                                     \
     X(200, WAIT_FOR_CLUSTER, "wait-for-cluster", "J16",                                                                \
       "no member responds, and this pod is not allowed to bootstrap a cluster",                                        \
-      "start the existing members, or correct --endpoints. Only if no cluster has ever existed, choose the bootstrap " \
-      "member with --bootstrap")                                                                                       \
+      "start the existing members, or correct --endpoints (chart: join.endpoints). Only if no cluster has ever "       \
+      "existed, choose the bootstrap member with --bootstrap (chart: usher.bootstrap)")                                \
     X(202, BOOTSTRAP, "found", "J16", "no existing cluster was found: this member bootstraps one", NO_REMEDY)          \
     X(203, RECORD_NOT_READABLE, "record-not-readable", "J16",                                                          \
       "cannot read the set record, so it is unknown whether a cluster exists or is being restored",                    \
@@ -15,7 +15,8 @@
     X(204, RECORD_HAS_CLUSTER, "record-has-cluster", "J16",                                                            \
       "the set record names an existing cluster, but none of its members responds",                                    \
       "start the members that have data; this pod then joins automatically. If they run at other addresses, add one "  \
-      "to --endpoints. If the cluster was migrated away, the permit forget=CLUSTER_ID bootstraps a new one here")      \
+      "to --endpoints (chart: join.endpoints). If the cluster was migrated away, the permit forget=CLUSTER_ID "        \
+      "bootstraps a new one here")                                                                                     \
     X(205, CLAIMED_BY_OTHER, "claimed-by-other", "J16",                                                                \
       "the set record shows that a member with a different volume began to bootstrap the cluster",                     \
       "start that pod with its original volume. If that volume is permanently lost, grant the permit forget=NONCE to " \
@@ -71,18 +72,19 @@
       "remaining volumes with the last snapshot and restores the newest (docs/disaster-recovery.md)")                  \
     X(219, MAY_BOOTSTRAP_AGAIN, "may-found-again", "J16",                                                              \
       "this member would bootstrap a second cluster if it lost its data while the others are down",                    \
-      "now that the cluster exists, set --bootstrap=never (USHER_BOOTSTRAP) on this member")                           \
+      "now that the cluster exists, set --bootstrap=never (USHER_BOOTSTRAP; chart: usher.bootstrap) on this member")   \
     X(223, BOOTSTRAP_FROM_SNAPSHOT, "found-from-snapshot", "J16",                                                      \
       "this member bootstraps a new cluster from a snapshot", NO_REMEDY)                                               \
     X(224, SNAPSHOT_COMES, "snapshot-comes", "J16", "fetching the snapshot to bootstrap the cluster from",             \
       NO_ACTION("nothing: it is restored when the transfer completes"))                                                \
     X(225, NO_SNAPSHOT, "no-snapshot", "J16",                                                                          \
       "cannot get a usable snapshot from --restore-from, so the cluster is not bootstrapped",                          \
-      "correct the reported error or --restore-from; the agent retries automatically. Remove --restore-from only if "  \
-      "you want an empty cluster")                                                                                     \
+      "correct the reported error or --restore-from (chart: restore.from); the agent retries automatically. Remove "   \
+      "--restore-from only if you want an empty cluster")                                                              \
     X(226, SNAPSHOT_TOO_NEW, "snapshot-too-new", "J16",                                                                \
       "the snapshot to restore was written by a newer etcd version than this pod runs",                                \
-      "run the etcd version that wrote the snapshot, or set --restore-from to a snapshot from this pod's version")     \
+      "run the etcd version that wrote the snapshot, or set --restore-from (chart: restore.from) to a snapshot from "  \
+      "this pod's version")                                                                                            \
     X(227, RESTORE_BEGINS, "restore-begins", "B1",                                                                     \
       "starting the restore: clearing the old cluster ID from the set record", NO_REMEDY)                              \
     X(228, RESTORE_AWAITED, "restore-awaited", "B1",                                                                   \
@@ -96,7 +98,7 @@
       "scale it up again when its pods are gone. To keep the old data instead, remove the permit restore= from the "   \
       "set record (--set-record)")                                                                                     \
     X(230, RESTORE_UNSAID, "restore-unsaid", "B1", "a restore was requested, but no snapshot is configured",           \
-      "set --restore-from to the snapshot to restore")                                                                 \
+      "set --restore-from (chart: restore.from) to the snapshot to restore")                                           \
     X(231, ARCHIVE_REPLACED, "archive-replaced", "B1",                                                                 \
       "a restore has replaced this member's cluster: stopping etcd and archiving its data", NO_REMEDY)                 \
     X(232, BOOTSTRAPPERS_DISAGREE, "founders-disagree", "J16",                                                         \

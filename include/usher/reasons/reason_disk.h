@@ -9,8 +9,8 @@
       "storage class (docs/monitoring.md#etcddiskslow)")                                                               \
     X(671, DISK_STALLED, "disk-stalled", "Disks",                                                                      \
       "the local etcd is stalled: it serves no read, and completes no write to its disk",                              \
-      "check the volume and its node, then the network. Do not restart other members meanwhile "                       \
-      "(docs/monitoring.md#etcddiskstalled)")                                                                          \
+      "check the volume and its node, then the network: dropped large packets look the same. Do not restart other "    \
+      "members meanwhile (docs/monitoring.md#etcddiskstalled)")                                                        \
     X(672, LEADER_DISK_SLOW, "leader-disk-slow", "Leader placement",                                                   \
       "the leader's disk is slow: transferring the leadership (--leader-disk=fast)", NO_REMEDY)                        \
     X(673, VOLUME_NEARLY_FULL, "volume-nearly-full", "Volume space",                                                   \

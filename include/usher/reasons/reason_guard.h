@@ -15,7 +15,7 @@
       "this member was removed from the cluster while its pod was running; etcd stays stopped", REJOIN_AFTER_REMOVAL)  \
     X(104, REJOIN_NEVER, "rejoin-never", "G2",                                                                         \
       "etcd stays stopped: its data belongs to a removed member, and --rejoin=never is set",                           \
-      "restart the agent with --rejoin=at-start to join as a new member")                                              \
+      "restart the agent with --rejoin=at-start (chart: usher.rejoin) to join as a new member")                        \
     X(105, DATA_DIR_MISSING, "data-dir-missing", "G3", "the data directory or its parent directory does not exist",    \
       "correct --data-dir or the volume mount. Create the directory only if this is a new member")                     \
     X(106, DATA_DIR_NOT_MOUNTED, "data-dir-not-mounted", "G3",                                                         \
@@ -51,24 +51,26 @@
       "start a pod that has the cluster's data. If there is none, proceed as for `foreign-record`")                    \
     X(111, CLUSTERS_DISAGREE, "clusters-disagree", "G5",                                                               \
       "the endpoints report different cluster IDs, or an unexpected cluster ID",                                       \
-      "compare the reported cluster IDs, then correct --endpoints or the set record (--set-record). After a manual "   \
-      "restore, the set record must contain the new cluster ID (docs/disaster-recovery.md)")                           \
+      "compare the reported cluster IDs, then correct --endpoints (chart: join.endpoints) or the set record "          \
+      "(--set-record). After a manual restore, the set record must contain the new cluster ID "                        \
+      "(docs/disaster-recovery.md)")                                                                                   \
     X(184, CLUSTER_UNPROVEN, "cluster-unproven", "G7",                                                                 \
       "not joining: the cluster at the headless Service's address lists no known pod of this set",                     \
       "check that the Service's name resolves only to this StatefulSet's pods: a cached address expires, but a "       \
-      "wildcard DNS record or a wrong selector does not. To join that cluster, set --expect-cluster-id to its ID")     \
+      "wildcard DNS record or a wrong selector does not. To join that cluster, set --expect-cluster-id (chart: "       \
+      "join.expectClusterId) to its ID")                                                                               \
     X(116, FORGOTTEN_ANSWERS, "forgotten-answers", "G5",                                                               \
       "an endpoint belongs to a cluster that the set record lists as abandoned",                                       \
-      "correct --endpoints. To join that cluster anyway, remove its ID from the key `forgotten` in the set record "    \
-      "(--set-record)")                                                                                                \
+      "correct --endpoints (chart: join.endpoints). To join that cluster anyway, remove its ID from the key "          \
+      "`forgotten` in the set record (--set-record)")                                                                  \
     X(112, ENTRY_ELSEWHERE, "entry-elsewhere", "J3",                                                                   \
       "this volume's member is registered at a different peer URL, and may be running there",                          \
       "give this pod the peer URL shown in the member list. If this volume is a copy, restore it as a separate "       \
       "cluster (docs/restore.md)")                                                                                     \
     X(113, MOVED_AWAY, "moved-away", "D4",                                                                             \
       "this volume is empty, and the cluster that ran here was migrated to another site",                              \
-      "to rejoin that cluster, set --bootstrap=never. To bootstrap a new, empty cluster here instead, grant the "      \
-      "permit forget=CLUSTER_ID (a one-time approval); the migrated cluster is not affected")                          \
+      "to rejoin that cluster, set --bootstrap=never (chart: usher.bootstrap). To bootstrap a new, empty cluster "     \
+      "here instead, grant the permit forget=CLUSTER_ID (a one-time approval); the migrated cluster is not affected")  \
     X(114, REMOVED_BEFORE, "removed-before", "G2",                                                                     \
       "this member was removed before this pod found it in the member list: rejoining", NO_REMEDY)                     \
     X(115, RECORD_UNREAD, "record-unread", "D4",                                                                       \
@@ -112,15 +114,16 @@
       "this learner's peer URL has changed: removing it to rejoin with the new URL", NO_REMEDY)                        \
     X(128, URL_HELD_BY_OTHER, "url-held-by-other", "J3",                                                               \
       "this member's peer URL is registered to a different member ID than the one in its WAL",                         \
-      "compare --peer-url with `etcdctl member list`, then correct the flag or remove the wrong member by its ID")     \
+      "compare --peer-url (chart: advertise.peerUrl) with `etcdctl member list`, then correct the flag or remove the " \
+      "wrong member by its ID")                                                                                        \
     X(129, MARK_LEFT, "mark-left", "J4", "this member was removed from the cluster: marking its data as stale",        \
       NO_REMEDY)                                                                                                       \
     X(130, ARCHIVE_STALE, "archive-stale", "J4",                                                                       \
       "this member was removed from the cluster: archiving its data and rejoining as a new member", NO_REMEDY)         \
     X(131, STALE_REFUSED, "stale-refused", "J4",                                                                       \
       "this member was removed from the cluster, and --stale-data=refuse keeps it from rejoining",                     \
-      "set --stale-data=archive, or grant the permit archive=ID (a one-time approval): the old data is then moved "    \
-      "aside on the volume, and the pod joins as a new member")                                                        \
+      "set --stale-data=archive (chart: usher.staleData), or grant the permit archive=ID (a one-time approval): the "  \
+      "old data is then moved aside on the volume, and the pod joins as a new member")                                 \
     X(132, NO_SPACE_TO_ARCHIVE, "no-space-to-archive", "J4",                                                           \
       "cannot archive the old data: the volume has no space for a new database beside it",                             \
       "expand the volume, or free space on it: `etcd-usher archives` lists the archives (old data directories), and "  \

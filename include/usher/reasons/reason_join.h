@@ -31,8 +31,8 @@
     X(147, LOST_REFUSED, "lost-refused", "J13",                                                                        \
       "this volume is empty, and replacing this pod's previous member requires approval",                              \
       "attach the original volume. If it is permanently lost, grant the permit replace=ID to remove that member and "  \
-      "rejoin (a one-time "                                                                                            \
-      "approval: docs/permits.md). With a set record, --lost-data=replace does this automatically")                    \
+      "rejoin (a one-time approval: docs/permits.md). With a set record, --lost-data=replace (chart: usher.lostData) " \
+      "does this automatically")                                                                                       \
     X(148, TWO_ENTRIES, "two-entries", "-", "two members match this pod, by peer URL or by the ID in the set record",  \
       "check `etcdctl member list`, and remove the wrong member by its ID")                                            \
     X(149, NO_QUORUM_WAIT, "no-quorum-wait", "J15", "cannot join: the cluster responds, but has no quorum",            \
@@ -54,7 +54,8 @@
       "join in the meantime")                                                                                          \
     X(156, OWN_URL_UNKNOWN, "own-url-unknown", "J10",                                                                  \
       "cannot join: the host name in this member's peer URL does not resolve",                                         \
-      "check --peer-url for a typo. On Kubernetes, the headless Service needs publishNotReadyAddresses: true")         \
+      "check --peer-url (chart: advertise.peerUrl) for a typo. On Kubernetes, the headless Service needs "             \
+      "publishNotReadyAddresses: true")                                                                                \
     X(157, NAME_UNKNOWN, "name-unknown", "J10",                                                                        \
       "cannot join: the host name in another member's peer URL does not resolve from here",                            \
       "check that member's pod, its Service and DNS. If it is at another site, add its name to this site's DNS. If "   \
@@ -81,18 +82,18 @@
                 "correct that "                                                                                        \
                 "now"))                                                                                                \
     X(162, OWN_URL_HELD, "own-url-held", "J10", "cannot join: this member's peer URL resolves to another member",      \
-      "correct --peer-url, or its host name in DNS or /etc/hosts. If a pod's IP address has just changed, wait for "   \
-      "DNS to update")                                                                                                 \
+      "correct --peer-url (chart: advertise.peerUrl), or its host name in DNS or /etc/hosts. If a pod's IP address "   \
+      "has just changed, wait for DNS to update")                                                                      \
     X(163, QUOTA_TOO_SMALL, "quota-too-small", "J10",                                                                  \
       "cannot join: the database exceeds this etcd's quota, which would raise a NOSPACE alarm",                        \
-      "give this etcd the same --quota-backend-bytes as the other members (docs/maintenance.md)" ROLL_OUT_WAITS)       \
+      "give this etcd the same --quota-backend-bytes (chart: quotaBackendBytes) as the other members "                 \
+      "(docs/maintenance.md)" ROLL_OUT_WAITS)                                                                          \
     X(164, LEARNER_LEFT_BEHIND, "learner-left-behind", "J10",                                                          \
       "removing another pod's learner, which is down and blocks joins; that pod will join again", NO_REMEDY)           \
     X(166, LOST_ELSEWHERE_WAIT, "lost-elsewhere-wait", "J13",                                                          \
       "a member with this name at a different address does not respond, and may be restarting",                        \
-      NO_ACTION(                                                                                                       \
-          "nothing: after 5 minutes this machine replaces it. If that member is still in use, give this machine a "    \
-          "different --name now"))                                                                                     \
+      NO_ACTION("nothing: after 5 minutes this machine replaces it. If that member is still in use, give this "        \
+                "machine a different --name now"))                                                                     \
     X(165, RECORD_OF_ANOTHER, "record-of-another-set", "J10",                                                          \
       "cannot join: the set record and --endpoints refer to different clusters or StatefulSets",                       \
       "give each StatefulSet or group of machines its own state (--set-record). After a manual restore, the set "      \

@@ -5,7 +5,7 @@
     X(400, STAY_NOT_ASKED, "stay-not-asked", "Leave", "this member has not been asked to leave the cluster",           \
       NO_REMEDY)                                                                                                       \
     X(401, STAY_NEVER, "stay-never", "Leave", "this member stays in the cluster because --leave=never is set",         \
-      "remove it with `etcdctl member remove`, or restart the agent with a different --leave")                         \
+      "remove it with `etcdctl member remove`, or restart the agent with a different --leave (chart: usher.leave)")    \
     X(402, STAY_NOT_ORDERED, "stay-not-ordered", "Leave",                                                              \
       "this member stays in the cluster because --leave=asked is set",                                                 \
       NO_ACTION("nothing. To remove it, run `etcd-usher leave`"))                                                      \

@@ -24,7 +24,8 @@
       "the pod has a different member than the one that was confirmed",                                                \
       "check with `kubectl usher status`; to replace this member too, run the command again")                          \
     X(1507, REPLACEMENT_NO_REJOIN, "replacement-no-rejoin", "Replacing a member",                                      \
-      "--rejoin=never would keep the pod from joining again", "set --rejoin (USHER_REJOIN) to at-start first")         \
+      "--rejoin=never would keep the pod from joining again",                                                          \
+      "set --rejoin (USHER_REJOIN; chart: usher.rejoin) to at-start first")                                            \
     X(1508, REPLACEMENT_OTHER_CORRUPT, "replacement-other-corrupt", "Replacing a member",                              \
       "a CORRUPT alarm names another member",                                                                          \
       "the member to replace may hold the only intact copy: run `kubectl usher verify` first. If that names "          \

@@ -17,14 +17,14 @@
     X(454, URL_CORRECTED, "url-corrected", "J3", "updated this member's peer URL in the member list", NO_REMEDY)       \
     X(455, URL_UNREACHABLE, "url-unreachable", "J3",                                                                   \
       "this member's new peer URLs are unreachable, so the member list keeps the previous ones",                       \
-      "set --peer-url to an address at which the other members can reach this one. It needs the scheme and port of "   \
-      "etcd's peer listener, and a host that the peer certificate covers")                                             \
+      "set --peer-url (chart: advertise.peerUrl) to an address at which the other members can reach this one. It "     \
+      "needs the scheme and port of etcd's peer listener, and a host that the peer certificate covers")                \
     X(456, URL_TAKEN, "url-taken", "J3", "cannot update this member's peer URL: another member uses the new one",      \
-      "correct --peer-url")                                                                                            \
+      "correct --peer-url (chart: advertise.peerUrl)")                                                                 \
     X(457, URL_WAITS, "url-waits", "J3", "keeping this member's registered peer URL, which may still work",            \
-      "if the change is a mistake, set --peer-url to the registered URL. Otherwise restart this member while all "     \
-      "other voters are ready. If the warning remains, run `etcdctl member update` for this member only, restart it, " \
-      "and wait until it is ready before you change the next (docs/tls.md)")                                           \
+      "if the change is a mistake, set --peer-url (chart: advertise.peerUrl) to the registered URL. Otherwise "        \
+      "restart this member while all other voters are ready. If the warning remains, run `etcdctl member update` for " \
+      "this member only, restart it, and wait until it is ready before you change the next (docs/tls.md)")             \
     X(458, ADDRESS_MOVED, "address-moved", "J1",                                                                       \
       "no quorum: this member's peer URL has changed, and the others may use the previous one",                        \
       "start this member with its previous peer URL. When the quorum is back, change the URLs one member at a time. "  \
@@ -33,6 +33,6 @@
       "the leader is at another site: transferring the leadership here (--leader-side=ours)", NO_REMEDY)               \
     X(460, URL_KEEPS_NAME, "url-keeps-name", "J3",                                                                     \
       "keeping this member's registered DNS name: a pod's IP address may change",                                      \
-      "set --peer-url to the registered URL. Members that are registered by pod IP lose the quorum if their pods are " \
-      "recreated together. To use the address anyway, connect to it from each member, and run `etcdctl member "        \
-      "update`")
+      "set --peer-url (chart: advertise.peerUrl) to the registered URL. Members that are registered by pod IP lose "   \
+      "the quorum if their pods are recreated together. To use the address anyway, connect to it from each member, "   \
+      "and run `etcdctl member update`")

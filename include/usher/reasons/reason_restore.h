@@ -39,7 +39,7 @@
     X(250, RESTORE_REPEATED, "restore-repeated", "Restore", "this cluster was already restored from that source",      \
       "if the cluster has a quorum or can regain it, `kubectl usher restore --wait` verifies that restore. To "        \
       "restore once more, from what the source holds now, and give up the writes since then, run the same command "    \
-      "with --again")                                                                                                  \
+      "with --again. To get the data of an earlier cluster back, also name it with --from-cluster=ID")                 \
     X(251, RESTORE_AWAITS_SITE, "restore-awaits-site", "Restore",                                                      \
       "all members of this site have stopped, and are waiting for the restored cluster",                               \
       "run the restore at the site that has the snapshot; then `kubectl usher restore --wait` here verifies that the " \

@@ -50,7 +50,8 @@
       "CORRUPT: run `etcdctl alarm disarm` only if all members have the same keys")                                    \
     X(966, VERIFY_SILENT, "verify-silent", "Orders",                                                                   \
       "a voter does not serve reads, so its data could not be compared",                                               \
-      "start that voter, then run the command again")                                                                  \
+      "run `etcd-usher status`. If that voter is down, start it. If it runs, check the network and the DNS lookups "   \
+      "from this pod. Then run the command again")                                                                     \
     X(967, VERIFY_BEHIND, "verify-behind", "Orders",                                                                   \
       "a voter is lagging: it has not reached the revision at which the check began",                                  \
       "run the command again. If this persists, check that member's disk and network")                                 \

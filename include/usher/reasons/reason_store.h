@@ -43,8 +43,8 @@
       "Let only production use the location (chart: snapshots.to), and then move the other cluster's files out "       \
       "(docs/backup-histories.md#end-a-fork)")                                                                         \
     X(1225, STORE_LOST, "snapshot-missing", "Snapshots", "the backup location lacks backups that were saved to it",    \
-      "the agent takes a new snapshot. Find out what has deleted the files, such as a lifecycle rule that is shorter " \
-      "than the backup interval")                                                                                      \
+      "the agent takes a new snapshot. Check that all pods share the same directory or bucket. If they do, find out "  \
+      "what has deleted the files, such as a lifecycle rule that is shorter than the backup interval")                 \
     X(1226, STORE_UNRESTORABLE, "backup-not-restorable", "Snapshots",                                                  \
       "a restore from the backup location would not give this cluster's newest data",                                  \
       "for a gap, take a snapshot. Otherwise set another location (chart: snapshots.to), and keep this one: it may "   \

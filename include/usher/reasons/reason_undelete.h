@@ -22,9 +22,9 @@
       "the backup is not known to belong to this cluster; nothing was changed",                                        \
       "if it has the right keys, name the backup location with --from")                                                \
     X(1607, UNDELETE_NO_SPACE, "undelete-no-space", "Undelete", "the keys do not fit etcd's quota",                    \
-      "raise --quota-backend-bytes, or choose a longer prefix. A compaction frees space but discards the history: "    \
-      "take a snapshot "                                                                                               \
-      "first, and then use --from with it. Clear a NOSPACE alarm with `etcdctl alarm disarm`")                         \
+      "raise --quota-backend-bytes (chart: quotaBackendBytes), or choose a longer prefix. A compaction frees space "   \
+      "but discards the history: take a snapshot first, and then use --from with it. Clear a NOSPACE alarm with "      \
+      "`etcdctl alarm disarm`")                                                                                        \
     X(1608, UNDELETE_TOO_LARGE, "undelete-too-large", "Undelete",                                                      \
       "some keys exceed a size limit; the other keys were written",                                                    \
       "restart the members with a larger --max-request-bytes, and run the same command again. For a value of over "    \

@@ -9,7 +9,7 @@
 /* Local details that are not part of the facts. Any of them may be NULL or empty. */
 struct message_details {
     const char *wal_problem, *data_dir_detail, *record_problem, *state_file_problem, *set_record;
-    const char *restore_advice;           /* replaces the remedy where only a restore helps; NULL or "" = none */
+    const char *restore_advice;           /* replaces the remedy where a restore is needed or fails; "" = none */
     const char *wait_details;             /* what the join waits for, with names and numbers; it begins the evidence */
     const char *data_dir, *pod_namespace; /* for the permit command */
     /* The learner that blocks this join, if its peer port has long been closed; 0 = none. */

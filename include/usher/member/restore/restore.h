@@ -75,7 +75,8 @@ void restore_describe_source(const struct restore_source *source, char *out, siz
 const char *restore_age_text(int64_t at_s, char out[24]);
 
 /* -- restore_advice.c -- */
-/* Like restore_add_command(), for a snapshot and the segments up to `revision`; 0 = the snapshot alone. */
+/* Like restore_add_command(), for a snapshot and the segments up to `revision`; 0 = the snapshot alone. The snapshot is
+ * another cluster's, so the command keeps this agent's password. */
 void restore_add_backup_command(struct bounded_text *text, const struct settings *settings, const char *snapshot,
                                 uint64_t revision);
 /* Appends, in backticks, the command that restores this source: the plugin's in Kubernetes, the agent's elsewhere.
