@@ -3,13 +3,14 @@
 A block is known by where it stands, as "heading / words in bold at the start of the paragraph before it", such as
 "3. Install the target as joiners / Back". ```sh is run, ```yaml that begins with `# NAME.yaml` is written to that file, and ```text is
 what the block before it prints: each of its lines must be found again, with other numbers, and "..." stands for anything.
-```yaml that begins with `# Merge into NAME.yaml` or `# Remove from NAME.yaml` edits that file, before the commands at the same place run.
+```sh that begins with `kubectl usher merge-values` is the edit of its place. It runs before the other commands there, or by itself.
 """
 import json
 import os
 import pty
 import re
 import selectors
+import shlex
 import shutil
 import subprocess
 import time
@@ -20,9 +21,11 @@ import yaml
 from lab import make_image, with_libraries
 from lab.image import people
 from release import ROOT, wait_until
+from bed.plugin import PLUGIN  # release.py completes the path
 
 READ_ME = ("README.md", "charts/etcd/README.md", "manifests/README.md")
-ALL = (*READ_ME, "docs/across-clusters.md", "docs/applications.md", "docs/backup-restore.md", "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
+ALL = (*READ_ME, "docs/across-clusters.md", "docs/applications.md", "docs/backup-restore.md", "docs/client-certificates.md",
+       "docs/disaster-recovery.md", "docs/drop-in.md", "docs/from-bitnami.md",
        "charts/dropins/procedure.md",
        "docs/from-old-etcd.md", "docs/kubernetes.md", "docs/maintenance.md", "docs/migrate-between-clusters.md", "docs/migrate-manually.md",
        "docs/migration-details.md", "docs/monitoring.md",
@@ -37,7 +40,7 @@ NOT_RUN = {  # blocks that no test runs as they stand, and why
     ("README.md", "Try it"): "make's own families, not a cluster's commands: .ci and `make check` run them",
 }
 TOOLS = ("kubectl", "helm", "etcdctl", "etcdutl")
-EDIT = re.compile(r"# (Merge into|Remove from) (\S+)")
+EDIT = "kubectl usher merge-values "
 LIMIT_S = 600  # for one block
 QUESTION = re.compile(rb'\[y/N\] |Type "?yes"?[a-z ]*: ')  # the plugin's confirmation, and the agent's
 
@@ -67,20 +70,20 @@ class Guide:
         for line in lines:
             if line.startswith("```"):
                 inside, kind = not inside, line[3:].strip() if not inside else ""
+                name = None
                 if kind == "sh":
                     last = self._block(heading, part)
-                elif kind == "yaml":
-                    name = None
             elif inside and kind == "sh":
-                last.lines.append(line)
+                name = name or line
+                if name.startswith(EDIT):
+                    last.edit += line + "\n"
+                else:
+                    last.lines.append(line)
             elif inside and kind == "text":
                 last.shown.append(line)
             elif inside and kind == "yaml":
                 name = name or line.removeprefix("# ")
-                if EDIT.match(f"# {name}"):
-                    self._block(heading, part).edit += line + "\n"
-                else:
-                    self.files[name] = self.files.get(name, "") + line + "\n"
+                self.files[name] = self.files.get(name, "") + line + "\n"
             elif line.startswith("#"):
                 heading, part = line.lstrip("# "), ""
             elif was_blank and (bold := re.match(r"\*\*(.+?)\*\*", line)):
@@ -180,12 +183,13 @@ class Walk:
 
     def edit(self, where):
         if text := self.filled(self.guide.block(where).edit):
-            verb, name = EDIT.match(text).groups()
-            path, changes = self.folder / name, yaml.safe_load(text)
-            if verb == "Merge into":
-                merge_into(path, changes)
-            else:
-                path.write_text(yaml.safe_dump({key: value for key, value in yaml.safe_load(path.read_text()).items() if key not in changes}))
+            done = self.shell(text.replace("kubectl usher", shlex.quote(str(PLUGIN)), 1))  # not every test has the plugin on its PATH
+            assert done.returncode == 0, f"{self.guide.name}: {where}: {text}{done.stderr}"
+
+    def fill_in(self, name, **words):
+        """Replaces the placeholders in a file that the user has copied."""
+        self.words.update(words)
+        (self.folder / name).write_text(self.filled((self.folder / name).read_text()))
 
     def run(self, where, wait_s=0, answer=None, **words):
         """All lines of the block, each by the shell of a person: an exit status other than 0 fails, and so does what is shown and not seen.

@@ -23,7 +23,7 @@ class ProductionWalk(guides.Walk):
 
 
 def install_target(walk):
-    walk.run("Migrate with the plugin / Generate the values")
+    walk.run("Migrate with the plugin / Generate the values", answer="y")
     walk.run("Migrate with the plugin / Install the target")
 
 

@@ -46,7 +46,8 @@ def test_production_checklist(town, namespace, env, s3_url, tmp_path):
     walk.run("Create the backup key")
     main_key, test_key = re.findall(r"age1\w+", walk.said)
     walk.run("Write the values")
-    walk.run("Write the values / Add your own values", PUBLIC_KEY=main_key, TEST_KEY=test_key)
+    walk.fill_in("values.yaml", PUBLIC_KEY=main_key, TEST_KEY=test_key)
+    walk.run("Write the values / Create the Secrets")
     guides.merge_into(tmp_path / "values.yaml", {"separateNodes": "preferred"})  # the lab has one node
     release = Release(town, namespace, plain=True)
 

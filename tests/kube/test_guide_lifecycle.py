@@ -36,7 +36,8 @@ def write_production_values(user):
     walk.run("Create the backup key")
     main_key, test_key = re.findall(r"age1\w+", walk.said)
     walk.run("Write the values")
-    walk.run("Write the values / Add your own values", PUBLIC_KEY=main_key, TEST_KEY=test_key)
+    walk.fill_in("values.yaml", PUBLIC_KEY=main_key, TEST_KEY=test_key)
+    walk.run("Write the values / Create the Secrets")
     user.edit({**PLACEMENT, "auth": {"users": [{"name": "shop", "readWrite": ["key-"]}]}})
     user.edit({"separateNodes": "preferred"})  # the lab has one node
 
@@ -131,28 +132,27 @@ def migrate(user):
     """To another namespace, with the flags of docs/migration-details.md."""
     walk, source = user.read("docs/migrate-between-clusters.md"), user.release
     walk.replacements["--to east"] = f"--to west --from-namespace {source.namespace} --to-namespace {user.target.namespace}"
-    walk.run("Migrate with the plugin / Start from the source's values")
-    assert "other values" not in walk.said
-    user.type(f"kubectl create namespace {user.target.namespace}")
-    user.type("\n".join(re.findall(r"(?m)^#   (.*)", (user.folder / "east.yaml").read_text())))
+    walk.run("Migrate with the plugin / Start from the source's values", answer="y")
+    assert "other values" not in walk.said and not re.search(r"(?m)^#   ", (user.folder / "east.yaml").read_text())
     walk.run("Migrate with the plugin / Install the target")
     walk.run("Migrate with the plugin / Start the migration", answer="n")
     user.release = user.target
     user.restart_application()
+    assert "has 3 replicas" in user.type(walk.filled("kubectl usher delete-source --from west --to east --yes"), status=3)
     walk.run("Migrate with the plugin / Finish the migration")
     walk.run("Migrate with the plugin / Detach the target")
     assert "another cluster" in user.type("helm --kube-context east upgrade etcd charts/etcd -f values.yaml", status=1)
-    user.type("mv east.yaml values.yaml && kubectl config use-context east")
-    delete_source(user, source)
+    delete_source(user, walk, source)
+    walk.run("Migrate with the plugin / Replace your values file")
+    user.type("kubectl config use-context east")
     user.replacements[OBJECT_NAME] = user.release.name
 
 
-def delete_source(user, source):
-    walk = user.read("docs/migrate-manually.md", SOURCE="etcd")
-    walk.run("7. Delete the source / A release of charts/etcd")
-    walk.run("7. Delete the source / Clean up")
-    walk.run("7. Delete the source / Delete the generated Secrets")
+def delete_source(user, walk, source):
+    walk.run("Migrate with the plugin / Delete the source", answer="y")
+    assert "There is no StatefulSet etcd" in walk.run("Migrate with the plugin / Delete the source")
     assert not [secret["metadata"]["name"] for secret in user.lab.items("secrets", source.namespace) if "tls.key" in secret["data"]]
+    user.lab.wait(lambda: not source.kubectl("get", "pvc,statefulsets,networkpolicies,roles", "-o", "name"), "nothing is left of the source", 60, 1)
 
 
 def upgrade_agent(user):

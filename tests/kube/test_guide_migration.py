@@ -101,6 +101,7 @@ def stand_alone(walk, west, east, link, writer):
     before = east.ids()
     walk.run("7. Delete the source / Detach the target")
     walk.run("7. Delete the source / Clean up", SOURCE="etcd")
+    walk.run("7. Delete the source / Delete the generated Secrets")
     west.lab.power_off(1)
     link.cut()
     east.check(3, writer)

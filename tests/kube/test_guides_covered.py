@@ -85,6 +85,7 @@ def test_each_word_to_fill_in_is_explained(name):
     capitals -= {"TRUE"}  # OpenSSL's CA:TRUE
     assert capitals <= set(guide.words), f"not in the table of {name}: {capitals - set(guide.words)}"
     text = "\n".join(line for block in guide.blocks for line in block.lines) + "".join([*guide.files.values(), *(block.edit for block in guide.blocks)])
+    text += "".join((guides.ROOT / copied).read_text() for copied in re.findall(r"cp -i (charts/\S+)", text))
     assert not [word for word in guide.words if word not in text], "the table explains a word that no command has"
 
 
