@@ -132,7 +132,7 @@ def test_the_notes_commands_are_commands(api, namespace):
     api.kubectl("patch", "configmap", "etcd-usher", "-n", namespace, "--type=merge", "-p", '{"data":{"cluster-id":"cdf818194e3a8c32"}}')
     helm(api, "uninstall", "etcd", "-n", namespace)
     notes = helm(api, "install", "etcd", charts.CHART, "-n", namespace).partition("NOTES:")[2]
-    lines = [line.strip() for line in notes.splitlines() if line.startswith("  kubectl ")]
+    lines = [line.strip().partition(" && ")[0] for line in notes.splitlines() if line.startswith("  kubectl ")]
     assert len(lines) >= 5
     env = dict(os.environ, KUBECONFIG=str(api.kubeconfig), PATH=f"{api.bin}:{os.environ['PATH']}")
     for line in lines:

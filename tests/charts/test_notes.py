@@ -10,6 +10,7 @@ CHECKLIST_FILE = f"{charts.CHART}/values-checklist.yaml"
 FILLED_IN = ("-f", CHECKLIST_FILE, "--set", "snapshots.to=s3://backups/prod,snapshots.s3.endpoint=https://s3.example.com,snapshots.recipients=null,"
              "restoreTest.decryptionKeySecret=")
 MISTAKES = ("--set", "persistence.enabled=false,service.type=LoadBalancer,podManagementPolicy=OrderedReady,auth.enabled=true,auth.generatePassword=true")
+TARGET = (*PRODUCTION, "--set", "join.endpoints={https://west:2379},join.waitForMigration=true")
 RECORD = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "etcd-usher"}, "data": {"cluster-id": "cdf8"}}
 
 
@@ -17,8 +18,7 @@ def text_of(objects):
     return charts.only(objects, "Notes")["text"]
 
 
-@pytest.mark.parametrize("words", [(), PRODUCTION, FILLED_IN, MISTAKES, (*PRODUCTION, "--set", "join.endpoints={https://west:2379},join.waitForMigration=true")],
-                         ids=["default", "production", "checklist", "mistakes", "target"])
+@pytest.mark.parametrize("words", [(), PRODUCTION, FILLED_IN, MISTAKES, TARGET], ids=["default", "production", "checklist", "mistakes", "target"])
 def test_the_notes_fit_on_a_screen(chart_with_notes, words):
     text = text_of(charts.objects("-n", "production", *words, chart=chart_with_notes))
     assert len(text.splitlines()) <= LINES and max(map(len, text.splitlines())) <= COLUMNS, text

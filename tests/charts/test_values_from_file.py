@@ -36,8 +36,8 @@ def test_the_detached_target_equals_the_source(source):
     joining = west.values("--to=east", "--peer-cidrs=10.0.0.0/8", *west.flags)
     assert not {"password-secret", "jwt-secret"} & job_settings(joining).keys() and len(ingress_rules(joining, "etcd-b")) == 4
     for name in ("etcd-ca", "etcd-auth", "etcd-jwt", "etcd-users", "regcred", "bucket", "test-key"):
-        assert west.warnings.count(f" get secret {name} ") == 1, west.warnings
-    assert "-tls " not in west.warnings and "other values" not in west.warnings
+        assert west.text.count(f" get secret {name} ") == 1, west.text
+    assert "-tls " not in west.text and "other values" not in west.warnings
 
     detached = charts.objects("-n", west.namespace, "-f", "-", input=west.text.partition("\njoin:")[0])
     expected = charts.objects("-n", west.namespace, *west.flags, "--set=fullnameOverride=etcd-b,separateNodes=required,auth.jwt.enabled=true")

@@ -69,8 +69,9 @@ def test_within_one_namespace(sites):
 def test_what_cannot_be_copied_is_reported(sites):
     sites.install_source("--set", "snapshots.to=s3://backups/etcd,snapshots.s3.secretName=s3")
     assert len(ingress_rules(sites.values())) == 3, "without address ranges, the peer port stays closed"
-    for fact in ("--peer-cidrs", "s3://backups/etcd", "--context TARGET_CONTEXT"):
+    for fact in ("--peer-cidrs", "s3://backups/etcd"):
         assert fact in sites.text and fact in sites.warnings
+    assert "--context TARGET_CONTEXT" in sites.text
     sites.allow_the_source_only("statefulsets,pods,services,persistentvolumeclaims")
     sites.values()
     assert "CronJob etcd-secrets" in sites.warnings and "NetworkPolicies" in sites.warnings and "generate" not in yaml.safe_load(sites.text)["tls"]

@@ -76,8 +76,8 @@ def save_certificate(cluster):
 def with_saved_certificate(cluster, *words):
     """What etcdctl prints with the certificate alone. It addresses a member by its pod IP, which the server's certificate lacks."""
     done = subprocess.run([cluster.release.lab.bin / "etcdctl", f"--endpoints=https://{cluster.release.host('etcd-0')}:2379", "--insecure-skip-tls-verify",
-                           "--cert=tenant-tls.crt", "--key=tenant-tls.key", *words], cwd=cluster.folder, capture_output=True, text=True, timeout=60)
-    return done.stdout + done.stderr
+                           "--cert=tenant-tls.crt", "--key=tenant-tls.key", *words], cwd=cluster.folder, capture_output=True, timeout=60)
+    return (done.stdout + done.stderr).decode(errors="replace")
 
 
 def assert_limited_to_its_prefix(cluster):

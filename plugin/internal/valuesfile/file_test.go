@@ -59,7 +59,7 @@ func TestMerge(t *testing.T) {
 		{"a document marker", "---\na: 1", "b: 2", "---\na: 1\nb: 2\n", "[{b added}]"},
 		{"Windows", "\ufeffa: 1\r\nb: 2\r\n", "a: 3", "\ufeffa: 3\r\nb: 2\r\n", "[{a changed}]"},
 		{"JSON", `{"a": {"b": 1}}`, "a: {c: 2}", "{\"a\": {\"b\": 1, c: 2}}\n", "[{a.c added}]"},
-		{"an alias elsewhere", "a: &x {b: 1}\nc: *x\nd: 1\n", "d: 2", "a: &x {b: 1}\nc: *x\nd: 2\n", "[{d changed}]"},
+		{"an alias elsewhere", "a: &x {b: 1}\nc: *x\nk: 1\n", "k: 2", "a: &x {b: 1}\nc: *x\nk: 2\n", "[{k changed}]"},
 	} {
 		got, made, err := merged(test.text, test.changes)
 		if err != nil || got != test.want || fmt.Sprint(made) != test.made {
