@@ -9,7 +9,7 @@ from bed.disks import STALLED_MS, fast_leader_set, median_write_ms, metric, slow
 from bed.kube_api import KubeApi
 from bed.lifecycle import exit_code, start_hook, wait_until_held
 from bed.logs import messages_of
-from bed.process import strace_delay, wait_until
+from bed.process import strace_delay, unless_refused, wait_until
 from bed.tls import Authority, tls_set
 from bed.waits import leader_of
 
@@ -90,6 +90,20 @@ def test_a_slow_learner_is_named_before_its_promotion(bed):
     log = (learner.folder / "sidecar.log").read_text()
     assert log.index('"reason":"disk-slow"') < log.index("was promoted to a voter")
     assert not messages_of(voter, "disk-slow")
+
+
+@pytest.mark.slow
+def test_the_disk_of_a_learner_that_cannot_catch_up_is_named(bed):
+    voter, learner = bed.set(2)
+    voter.start_and_wait()
+    learner.new_life()
+    assert learner.init().returncode == 0
+    learner.start_etcd(False)
+    wait_until(lambda: unless_refused(learner.status), "the learner's etcd serves")
+    with writes_to([voter]), slow_disk(learner, 1200):
+        learner.start_sidecar()
+        wait_until(lambda: "may never catch up" in str(messages_of(learner, "disk-slow")), learner.sidecar.tail)
+    learner.wait_ready()
 
 
 @pytest.mark.slow

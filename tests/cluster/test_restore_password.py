@@ -173,7 +173,7 @@ def test_a_lost_password_is_reset_through_a_volume(bed, deploy):
     west.scale_to_zero()
     (bed.folder / "password").write_text("generated again")
     west.replicas = 3
-    wait_until(lambda: all("--reset-root-password" in log_of(pod) for pod in pods), "the agents name the way out")
+    wait_until(lambda: all("--reset-root-password" in str(log_of(pod, "login-refused")) for pod in pods), "the agents name the way out")
     saved = west.exec(pods[0], "snapshot", "-", "--from-volume")
     assert saved.returncode == 0 and b"revision" in saved.stderr, saved.stderr
     (bed.folder / "volume.db").write_bytes(saved.stdout)

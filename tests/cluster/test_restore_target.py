@@ -10,7 +10,7 @@ from bed import client
 from bed.auth import accepts_login
 from bed.bed import USHER
 from bed.logs import log_of
-from bed.process import wait_until
+from bed.process import unless_refused, wait_until
 from bed.restore import COMPLETE, Cluster, nothing_changes, put, put_on_disk, save_snapshot
 from bed.restore_steps import check_restore, run_restore
 from bed.root_password import CURRENT, RESET_PASSWORD, start_with_auth
@@ -236,3 +236,25 @@ def test_a_rescue_does_not_trust_a_partial_listing(bed, deploy, s3):
         s3.faults.append(("GET .*continuation-token=.*prefix=west%2Fchanges-[0-9a-f]", Refusal(403, "AccessDenied", "Access Denied")))
         result = check_restore(west, "--from-volume", *flags)[1]
         assert result["reason"] == reason and not s3.faults, result
+
+
+@pytest.mark.slow
+@pytest.mark.versions("3.5")
+def test_a_cluster_goes_back_to_the_previous_minor_version_with_its_later_writes(bed, deploy):
+    """docs/upgrades.md, "Go back to the previous minor version"."""
+    def restart_with(version):
+        west.scale_to_zero()
+        for pod in west.pods:
+            pod.version = version
+        west.replicas = len(west.pods)
+    west = start_with_backup(bed, deploy, count=2)
+    before_upgrade = max(west.backups.glob("*.db*"))
+    restart_with("3.6")
+    wait_until(lambda: unless_refused(lambda: west.pods[0].status()["storageVersion"].startswith("3.6")), "etcd has raised its version")
+    put(west.pods[0], "after the upgrade")
+    expected = shipped(west)
+    restart_with("3.5")
+    done = west.kubectl.usher("restore", "--from", f"file:{before_upgrade}", f"--to-revision={expected.revision}", "--yes")
+    assert done.outcome == COMPLETE, done.output
+    assert_restored(west, expected)
+    assert west.pods[0].status()["version"].startswith("3.5")

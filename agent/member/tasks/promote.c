@@ -15,7 +15,9 @@ enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };
 enum { REPORT_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000 };
 
 struct promote_memory {
-    bool disk_was_judged;
+    bool disk_was_judged;     /* before the promotion */
+    bool disk_was_named;      /* as the cause of a long wait */
+    int64_t judge_disk_at_ms; /* for that; 0 = no wait has begun */
     struct promote_progress progress;
     struct promote_decision last;
     struct leader_watch leader;
@@ -168,7 +170,7 @@ static void promote_now(struct promote_memory *memory, const struct iteration *i
     struct etcd_answer answer;
 
     if (!memory->disk_was_judged)
-        disk_warn_before_promotion(iteration);
+        (void)disk_warn_about_learner(iteration, "promoting this learner may slow down writes");
     memory->disk_was_judged = true;
     progress_promote(iteration, &memory->leader, iteration->id, &answer);
     if (answer.outcome == CALL_OK) {
@@ -198,6 +200,19 @@ static void describe_wait(struct promote_memory *memory, const struct iteration 
     if (!reached->was_reported)
         log_action(LOG_LEVEL_WARN, "wait", memory->last.reason, out);
     reached->was_reported = true;
+}
+
+/* Under writes, a learner with a slow disk makes progress and never catches up, so it is not reported as stalled. */
+static void name_slow_disk(struct promote_memory *memory, const struct iteration *iteration, int64_t now_ms)
+{
+    bool is_first = memory->judge_disk_at_ms == 0;
+
+    if (memory->disk_was_named || iteration->membership != MEMBERSHIP_LEARNER || memory->last.action == PROMOTE_NOW ||
+        now_ms < memory->judge_disk_at_ms)
+        return;
+    memory->judge_disk_at_ms = now_ms + LONG_MS;
+    if (!is_first)
+        memory->disk_was_named = disk_warn_about_learner(iteration, "this learner may never catch up");
 }
 
 static void promote(struct promote_memory *memory, const struct iteration *iteration)
@@ -236,6 +251,7 @@ static void promote(struct promote_memory *memory, const struct iteration *itera
     propose_noop(memory, iteration, facts.now_ms);
     if (!can_ask)
         return; /* etcd is down: other tasks pace and report that */
+    name_slow_disk(memory, iteration, facts.now_ms);
     describe_wait(memory, iteration, facts.now_ms, &message);
     iteration_report(iteration,
                      memory->last.action == PROMOTE_NOW    ? "promote"

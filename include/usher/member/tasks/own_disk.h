@@ -14,5 +14,6 @@ void disk_read_reports(const struct iteration *iteration, struct deadline deadli
 /* `others_us` is the slowest average fsync of the other voters; 0 = unknown. */
 void disk_describe_slow(struct message *message, const struct disk_report *disk, int64_t others_us);
 
-/* Logs a warning, and records an event, if the local learner's disk is slow. Takes at most a second. */
-void disk_warn_before_promotion(const struct iteration *iteration);
+/* Logs a warning, and records an event, if the local learner's disk is slow, and is then true. The warning begins with
+ * `consequence`. Takes at most a second. */
+bool disk_warn_about_learner(const struct iteration *iteration, const char *consequence);
