@@ -16,6 +16,7 @@ CERT_MANAGER = ("--set", "tls.certManager.enabled=true")
     ("tls.client.enabled=false,tls.client.clientCertAuth=false", "needs tls.client.enabled"),
     ("tls.client.existingSecret=mine", "Issue it yourself"),
     ("tls.peer.allowedHostname=", "Set tls.peer.allowedHostname=localhost"),
+    ("tls.peer.allowedCn=etcd-peer", "keep only one"),
     ("tls.peer.allowedHostname=,tls.peer.allowedCn=tenant", "that name is tls.peer.allowedCn"),
     ("tls.certManager.enabled=true,tls.certManager.renewBefore=47h", "renewBefore to at least 48h")])
 def test_refusals(values, expected):
@@ -29,7 +30,7 @@ def test_the_notes_say_who_cannot_log_in(notes):
 
 def test_an_agent_from_an_older_chart_is_refused(api, namespace, tmp_path):
     release = Release(api, namespace, tmp_path)
-    release.install(*PRODUCTION)
+    release.install(*PRODUCTION, "--set", "tls.peer.allowedHostname=localhost")
     api.kubectl("annotate", "statefulset", "etcd", "-n", namespace, "--overwrite", "etcd-usher.io/agent-level=3")
     assert "lacks `certificate` in auth.users" in release.refusal(*PRODUCTION, *ENABLED)
     release.upgrade(*PRODUCTION, *ENABLED, "--set", "usher.image.tag=newer")

@@ -170,6 +170,9 @@ quota-backend-bytes: {{ include "etcd.bytes" (include "etcd.quantity" $text) | q
 {{- if and $v.tls.certManager.commonName $v.tls.client.clientCertAuth (not $v.tls.usher.existingSecret) }}
 {{- $problems = append $problems "tls.certManager.commonName with tls.client.clientCertAuth needs tls.usher.existingSecret: the agent would present the server certificate, and etcd takes its common name as a user name" }}
 {{- end }}
+{{- if and $v.tls.peer.enabled $v.tls.peer.allowedCn $v.tls.peer.allowedHostname }}
+{{- $problems = append $problems "etcd does not start with both tls.peer.allowedCn and tls.peer.allowedHostname: keep only one" }}
+{{- end }}
 {{- if and $v.tls.client.clientCertAuth (not $v.tls.client.enabled) }}
 {{- $problems = append $problems "tls.client.clientCertAuth needs tls.client.enabled" }}
 {{- end }}

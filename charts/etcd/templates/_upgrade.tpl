@@ -201,8 +201,11 @@ the cluster still has members on the source, and without `join` the NetworkPolic
 {{- $s := include "etcd-usher.settings" $root | fromYaml }}
 {{- $level := include "etcd.agentLevel" $root | atoi }}
 {{- $running := toJson (last .).spec.template.spec }}
+{{- if include "etcd.certificateUsers" $root | fromJsonArray }}
+{{- $running = print $running (lookup "batch/v1" "CronJob" $root.Release.Namespace (printf "%s-secrets" (include "etcd.fullname" $root)) | toJson) }}
+{{- end }}
 {{- $unknown := list }}
-{{- /* Each row: the agent's level, the value, whether it is set, and what a pod has that already uses it. */}}
+{{- /* Each row: the agent's level, the value, whether it is set, and what a pod or the CronJob has that already uses it. */}}
 {{- range list
     (list 2 "snapshots.changes" (not (has $s.snapshotChanges (list "" "off"))) "USHER_SNAPSHOT_CHANGES")
     (list 2 "snapshots.compress" $s.snapshotCompress "USHER_SNAPSHOT_COMPRESS")
@@ -217,7 +220,7 @@ the cluster still has members on the source, and without `join` the NetworkPolic
     (list 3 "usher.restartHungAfter" (include "etcd-usher.duration" $root.Values.usher.restartHungAfter) "USHER_RESTART_HUNG_AFTER")
     (list 3 "snapshots.at" (not (has $s.snapshotAt (list "" "off"))) "USHER_SNAPSHOT_AT")
     (list 3 "snapshots.keepFor" (not (has $s.snapshotKeepFor (list "" "off"))) "USHER_SNAPSHOT_KEEP_FOR")
-    (list 4 "`certificate` in auth.users" (include "etcd.certificateUsers" $root | fromJsonArray) "--peer-cert-allowed-hostname=localhost") }}
+    (list 4 "`certificate` in auth.users" (include "etcd.certificateUsers" $root | fromJsonArray) "--user-certificates") }}
 {{- if and (lt $level (first .)) (index . 2) (not (contains (last .) $running)) }}{{ $unknown = append $unknown (index . 1) }}{{ end }}
 {{- end }}
 {{- with $unknown }}
@@ -299,7 +302,7 @@ the cluster still has members on the source, and without `join` the NetworkPolic
 {{- if gt $growth 0 }}
 {{ printf "%s.size is %s, the StatefulSet has %s, and Kubernetes cannot change that in place (docs/storage.md, \"Grow the volumes\")" $name $wanted.size $size }}
 {{- else if lt $growth 0 }}
-{{ printf "%s.size is %s, but the StatefulSet has %s, as after `kubectl usher grow`. Volumes cannot shrink, so set %[1]s.size=%[3]s in your values" $name $wanted.size $size }}
+{{ printf "%s.size is %s, but the StatefulSet has %s, as after `kubectl usher grow`. Smaller volumes would need new members (docs/storage.md). To keep these, set %[1]s.size=%[3]s in your values" $name $wanted.size $size }}
 {{- end }}
 {{- $class := ternary ($live.storageClassName | default "-") "" (hasKey $live "storageClassName") }}
 {{- if ne $class ($wanted.storageClass | default "") }}
