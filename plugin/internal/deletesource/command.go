@@ -131,7 +131,16 @@ func (d *deletion) ownRelease(ctx context.Context, found source) (string, error)
 		return "", cli.Refusef("the StatefulSet %s is not known to be a Helm release of its own, so its manager could create it again. %s "+
 			"Remove it with Helm, from its parent chart, or from Argo CD or Flux. Then repeat this command.", found.name, cli.NothingChanged)
 	}
-	return found.set.Annotations[releaseAnnotation], nil
+	manifest, err := readManifest(ctx, d.sites.Source.Kubectl, found.set)
+	if err != nil {
+		return "", err
+	}
+	name := found.set.Annotations[releaseAnnotation]
+	if needed := found.mayBeNeeded(manifest); len(needed) > 0 {
+		return "", cli.Refusef("uninstalling the release %s would also delete %s. %s If neither the target nor your backups need that, "+
+			"uninstall the release with Helm, and repeat this command.", name, strings.Join(needed, ", "), cli.NothingChanged)
+	}
+	return name, nil
 }
 
 func (d *deletion) show(planned *plan) {

@@ -1,6 +1,7 @@
 package deletesource
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,7 +53,7 @@ func withSourcePods(c *commandtest.Cluster, pods ...corev1.Pod) {
 // migrated is a source whose release is uninstalled already.
 func migrated() *commandtest.Cluster {
 	c := commandtest.New()
-	for _, kind := range []string{"statefulset", "secret", "configmap", "role", "rolebinding", "serviceaccount"} {
+	for _, kind := range []string{"statefulset", "service", "secret", "configmap", "role", "rolebinding", "serviceaccount"} {
 		c.On("get "+kind, commandtest.Absent)
 	}
 	withSourcePods(c)
@@ -74,11 +75,23 @@ func migrated() *commandtest.Cluster {
 	return c
 }
 
-// fakeHelm lists one release of this chart, and returns a function that reads its calls.
-func fakeHelm(t *testing.T, chart string, uninstallStatus string) func() string {
+// fakeHelm has one release of this chart, with a StatefulSet and an object of this kind. It returns a function that reads
+// its calls.
+func fakeHelm(t *testing.T, chart, kind, uninstallStatus string) func() string {
 	program := filepath.Join(t.TempDir(), "helm")
-	script := "#!/bin/sh\necho \"$*\" >>\"$0.calls\"\necho '[{\"name\":\"db\",\"chart\":\"" + chart + "\"}]'\n" +
-		"[ \"$5\" = list ] || exit " + uninstallStatus + "\n"
+	script := fmt.Sprintf(`#!/bin/sh
+echo "$*" >>"$0.calls"
+case $5 in
+list) echo '[{"name": "db", "chart": "%s"}]' ;;
+get) echo '---
+# Source: an empty template
+---
+{kind: StatefulSet, metadata: {name: etcd}}
+---
+{kind: %s, metadata: {name: extra}}' ;;
+*) exit %s ;;
+esac
+`, chart, kind, uninstallStatus)
 	if err := os.WriteFile(program, []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -125,6 +138,7 @@ func TestNothingIsDeletedUnlessTheSourceHasMigratedToARunningTarget(t *testing.T
 		"could create it again":   withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, releaseAnnotation) }),
 		"still has a pod":         func(c *commandtest.Cluster) { withSourcePods(c, commandtest.Pod("etcd-0", commandtest.Terminating)) },
 		"reader-0 uses the claim": func(c *commandtest.Cluster) { withSourcePods(c, reader) },
+		"its release remains":     func(c *commandtest.Cluster) { c.On("get service etcd-headless", commandtest.JSON(corev1.Service{})) },
 		"no set record":           withRecord(commandtest.Absent),
 		"had the cluster c2":      withRecord(record(map[string]string{"cluster-id": "c2", "moved-away": "true"})),
 		"may only be paused":      withRecord(record(map[string]string{"cluster-id": "c1", "moved-away": "false"})),
@@ -153,16 +167,19 @@ func TestAFailedReadIsNoProofOfAbsence(t *testing.T) {
 
 func TestOnlyAReleaseOfItsOwnIsUninstalled(t *testing.T) {
 	for _, test := range []struct {
-		name, chart, status, label string
-		code                       cli.Code
-		isUninstalled              bool
+		name, chart, kind, status, label string
+		code                             cli.Code
+		isUninstalled                    bool
 	}{
-		{"its own", "etcd-0.3.0", "0", "team", cli.Success, true},
-		{"Helm fails", "etcd-0.3.0", "1", "team", cli.Failed, true},
-		{"a subchart", "shop-1.0.0", "0", "team", cli.Refused, false},
-		{"Flux", "etcd-0.3.0", "0", "helm.toolkit.fluxcd.io/name", cli.Refused, false},
+		{"its own", "etcd-0.3.0", "ConfigMap", "0", "team", cli.Success, true},
+		{"Helm fails", "etcd-0.3.0", "ConfigMap", "1", "team", cli.Failed, true},
+		{"a subchart", "shop-1.0.0", "ConfigMap", "0", "team", cli.Refused, false},
+		{"Flux", "etcd-0.3.0", "ConfigMap", "0", "helm.toolkit.fluxcd.io/name", cli.Refused, false},
+		{"Argo CD", "etcd-0.3.0", "ConfigMap", "0", "argocd.argoproj.io/instance", cli.Refused, false},
+		{"a claim for backups", "etcd-0.3.0", "PersistentVolumeClaim", "0", "team", cli.Refused, false},
+		{"the target's issuer", "etcd-0.3.0", "Issuer", "0", "team", cli.Refused, false},
 	} {
-		c, calls := migrated(), fakeHelm(t, test.chart, test.status)
+		c, calls := migrated(), fakeHelm(t, test.chart, test.kind, test.status)
 		c.On("get statefulset etcd", sourceSet(func(set *appsv1.StatefulSet) { set.Labels[test.label] = "db" }))
 		outcome := c.Run(t, Command, sites+" --yes")
 		outcome.Expect(test.code)

@@ -1,15 +1,19 @@
 package deletesource
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"regexp"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/yaml"
 
 	"etcd-usher/plugin/internal/agent"
 	"etcd-usher/plugin/internal/cli"
@@ -35,6 +39,9 @@ func readSource(ctx context.Context, where site.Site) (found source, err error) 
 		return found, err
 	}
 	if found.record, err = readRecord(ctx, where, found.set); err != nil {
+		return found, err
+	}
+	if found.headless, err = find[corev1.Service](ctx, where.Kubectl, object{"service", where.Set + "-headless"}); err != nil {
 		return found, err
 	}
 	if found.pods, err = kubectl.List[corev1.Pod](ctx, where.Kubectl, "pods"); err == nil {
@@ -89,16 +96,38 @@ func (d *deletion) verifyTarget(ctx context.Context) error {
 
 func helmProgram() string { return cmp.Or(os.Getenv("HELM_BIN"), "helm") }
 
+func askHelm(ctx context.Context, client kubectl.Client, set *appsv1.StatefulSet, words ...string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, helmLimit)
+	defer cancel()
+	return kubectl.Process{Program: helmProgram(), Args: append([]string{"--kube-context", client.Context, "-n", set.Namespace}, words...)}.Output(ctx)
+}
+
+// readManifest returns the kinds and the metadata of the release's objects. It does not quote a parser's error, which may
+// contain a Secret.
+func readManifest(ctx context.Context, client kubectl.Client, set *appsv1.StatefulSet) (objects []metav1.PartialObjectMetadata, err error) {
+	name := set.Annotations[releaseAnnotation]
+	output, err := askHelm(ctx, client, set, "get", "manifest", name)
+	if err != nil {
+		return nil, cli.Failf("cannot read the objects of the Helm release %s: %v. %s", name, err, cli.NothingChanged)
+	}
+	for decoder := yaml.NewYAMLToJSONDecoder(bytes.NewReader(output)); ; {
+		var next metav1.PartialObjectMetadata
+		if err := decoder.Decode(&next); errors.Is(err, io.EOF) {
+			return objects, nil
+		} else if err != nil {
+			return nil, cli.Failf("cannot parse the objects of the Helm release %s. %s", name, cli.NothingChanged)
+		}
+		objects = append(objects, next)
+	}
+}
+
 // readReleases is empty if the user has given kubectl flags, because those could select another cluster than Helm does.
 func readReleases(ctx context.Context, client kubectl.Client, set *appsv1.StatefulSet) ([]release, error) {
 	name := set.Annotations[releaseAnnotation]
 	if name == "" || len(client.Flags) > 0 {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, helmLimit)
-	defer cancel()
-	args := []string{"--kube-context", client.Context, "-n", set.Namespace, "list", "--filter", "^" + regexp.QuoteMeta(name) + "$", "-o", "json"}
-	output, err := kubectl.Process{Program: helmProgram(), Args: args}.Output(ctx)
+	output, err := askHelm(ctx, client, set, "list", "--filter", "^"+regexp.QuoteMeta(name)+"$", "-o", "json")
 	var releases []release
 	if err == nil {
 		err = json.Unmarshal(output, &releases)

@@ -2,6 +2,7 @@ package deletesource
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,11 +23,12 @@ const (
 
 // source is what is left of the migration's source.
 type source struct {
-	name   string
-	set    *appsv1.StatefulSet // nil if it does not exist
-	record *corev1.ConfigMap   // likewise
-	pods   []corev1.Pod        // all of the namespace
-	claims []corev1.PersistentVolumeClaim
+	name     string
+	set      *appsv1.StatefulSet // nil if it does not exist
+	record   *corev1.ConfigMap   // likewise
+	headless *corev1.Service     // likewise
+	pods     []corev1.Pod        // all of the namespace
+	claims   []corev1.PersistentVolumeClaim
 }
 
 // problem says why the source may still be needed, and what to do. It is empty if all its members have left this cluster.
@@ -44,6 +46,9 @@ func (s source) problem(targetCluster string) string {
 	case s.record.Data["moved-away"] != "true":
 		return fmt.Sprintf("the set record of %s does not show that it has migrated away, so it may only be paused. If it has, follow %s",
 			s.name, manualSteps)
+	case s.set == nil && s.headless != nil:
+		return fmt.Sprintf("the StatefulSet %s is gone, but its Service %s shows that its release remains, and could create it again. "+
+			"Remove the release with Helm, from its parent chart, or from Argo CD or Flux", s.name, s.headless.Name)
 	case s.set != nil && s.set.Annotations[chartAnnotation] == "":
 		return fmt.Sprintf("the source %s is not from charts/etcd. Follow %s", s.name, manualSteps)
 	}
@@ -75,17 +80,30 @@ type release struct {
 	Chart string `json:"chart"`
 }
 
-// isOwnRelease is true if uninstalling the release removes only this chart's objects, and for good. Flux would install
-// it again, and without its set record it would then bootstrap an empty cluster.
+// isOwnRelease is true if uninstalling the release removes only this chart's objects, and for good. Argo CD and Flux
+// would install it again, and without its set record it would then bootstrap an empty cluster.
 func isOwnRelease(set *appsv1.StatefulSet, releases []release) bool {
-	for key := range set.Labels {
-		if strings.HasPrefix(key, "helm.toolkit.fluxcd.io/") {
+	for _, key := range slices.Concat(slices.Collect(maps.Keys(set.Labels)), slices.Collect(maps.Keys(set.Annotations))) {
+		if strings.Contains(key, "toolkit.fluxcd.io/") || key == "argocd.argoproj.io/tracking-id" || key == "argocd.argoproj.io/instance" {
 			return false
 		}
 	}
 	return slices.ContainsFunc(releases, func(each release) bool {
 		return each.Name == set.Annotations[releaseAnnotation] && strings.ReplaceAll(each.Chart, "+", "_") == set.Labels["helm.sh/chart"]
 	})
+}
+
+// mayBeNeeded returns the objects of a release whose loss could harm the target, or the backups. The chart's own objects
+// include such a kind only with cert-manager.
+func (s source) mayBeNeeded(manifest []metav1.PartialObjectMetadata) (names []string) {
+	for _, each := range manifest {
+		found := object{strings.ToLower(each.Kind), each.Name}
+		isValuable := slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Secret", "Issuer", "ClusterIssuer"}, each.Kind)
+		if (isValuable || (each.Kind == "ConfigMap" && s.userOf(found) != "")) && each.Annotations["helm.sh/resource-policy"] != "keep" {
+			names = append(names, found.String())
+		}
+	}
+	return names
 }
 
 // object is named as kubectl takes it.
@@ -167,10 +185,14 @@ func objectsOfVolume(volume corev1.Volume) (objects []object) {
 		return []object{{"pvc", volume.PersistentVolumeClaim.ClaimName}}
 	case volume.Secret != nil:
 		return []object{{"secret", volume.Secret.SecretName}}
+	case volume.ConfigMap != nil:
+		return []object{{"configmap", volume.ConfigMap.Name}}
 	case volume.Projected != nil:
 		for _, part := range volume.Projected.Sources {
 			if part.Secret != nil {
 				objects = append(objects, object{"secret", part.Secret.Name})
+			} else if part.ConfigMap != nil {
+				objects = append(objects, object{"configmap", part.ConfigMap.Name})
 			}
 		}
 	}
