@@ -130,7 +130,7 @@ func (m *merge) report(path string, changes []valuesfile.Change) {
 	var made []string
 	for _, change := range changes {
 		if change.Action == valuesfile.Shortened {
-			m.Warnf("the list %s was replaced, and has lost entries. If you need them, put them back before you upgrade.", change.Path)
+			m.Warnf("%s was replaced, and has lost entries. If you need them, put them back before you upgrade.", change.Path)
 		}
 		made = append(made, string(change.Action)+" "+change.Path)
 	}

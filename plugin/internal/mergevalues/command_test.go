@@ -47,3 +47,11 @@ func TestAMissingFileIsNotCreated(t *testing.T) {
 		t.Error("the file exists")
 	}
 }
+
+func TestAnEmptyFileIsRefused(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "values.yaml")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	(&commandtest.Cluster{Input: "a: 1"}).Run(t, Command, file).Expect(cli.Refused, "it is empty")
+}

@@ -1,6 +1,7 @@
 package mergevalues
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
 	"os"
@@ -27,6 +28,9 @@ func read(path string) (*valuesfile.File, error) {
 	text, err := valuesfile.ReadFile(path)
 	if err != nil {
 		return nil, cli.Failf("cannot read %s: %v", path, err)
+	}
+	if len(bytes.TrimSpace(text)) == 0 { // for a release without values, Helm prints null
+		return nil, cannotEdit(path, errors.New("it is empty, as after a failed `helm get values`. Write your values into it first"))
 	}
 	file, err := valuesfile.Parse(text)
 	if err != nil {

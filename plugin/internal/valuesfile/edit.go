@@ -21,7 +21,7 @@ type Action string
 const (
 	Added   Action = "added"
 	Changed Action = "changed"
-	// Shortened is a replaced list that has lost an entry.
+	// Shortened is a replaced list or mapping that has lost an entry.
 	Shortened Action = "shortened"
 	Removed   Action = "removed"
 )
@@ -30,7 +30,7 @@ const (
 func (f *File) IsEmpty() bool { return len(f.root.Content) == 0 }
 
 // Merge adds the values of `from`, which must not be used afterwards. Mappings are combined as Helm combines them, and so
-// are two lists whose entries all have a `name`. Any other value replaces the file's. After an error, discard the file.
+// are two lists whose entries all have distinct names. Any other value replaces the file's. After an error, discard the file.
 func (f *File) Merge(from *File) ([]Change, error) {
 	if from.whole != nil && hasAlias(from.whole) {
 		return nil, errors.New("the values to merge have a YAML alias. Write them out")
@@ -85,7 +85,9 @@ func (m *merger) value(into, from *yaml.Node, path []string) error {
 		return m.mapping(into, from, path)
 	case isNamedList(into) && isNamedList(from):
 		return m.namedList(into, from, path)
-	case into.Kind == yaml.SequenceNode && losesEntry(into, from):
+	case from.Tag == "!!null" && from.Value == "":
+		return fmt.Errorf("the new values have no value for %s, which would erase it. To do that, write null", strings.Join(path, "."))
+	case losesEntry(into, from):
 		m.note(path, Shortened)
 	default:
 		m.note(path, Changed)
@@ -166,10 +168,15 @@ func indexOfName(list *yaml.Node, name string) int {
 	return slices.IndexFunc(list.Content, func(entry *yaml.Node) bool { return name != "" && nameOf(entry) == name })
 }
 
-// isNamedList is false for an empty list, so that [] empties the file's.
+// isNamedList is true if a name identifies each entry. That of a volume mount does not. It is false for an empty list,
+// so that [] empties the file's.
 func isNamedList(node *yaml.Node) bool {
-	isUnnamed := func(entry *yaml.Node) bool { return nameOf(entry) == "" }
-	return node.Kind == yaml.SequenceNode && len(node.Content) > 0 && !slices.ContainsFunc(node.Content, isUnnamed)
+	for i, entry := range node.Content {
+		if indexOfName(node, nameOf(entry)) != i || indexOfKey(entry, "mountPath") >= 0 {
+			return false
+		}
+	}
+	return node.Kind == yaml.SequenceNode && len(node.Content) > 0
 }
 
 func losesEntry(list, successor *yaml.Node) bool {
