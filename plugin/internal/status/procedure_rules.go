@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,11 +51,13 @@ func (f setFacts) rotatedSecrets() []string {
 	return slices.DeleteFunc([]string{f.set.Name + "-ca", f.set.Name + "-auth"}, func(name string) bool { return f.inventory[name+outdatedSuffix] == "" })
 }
 
-// unfinished returns the procedures, with the one to continue first at the end.
 func (f setFacts) unfinished() []procedure {
-	found := slices.Concat(f.plaintext(), f.growth(), f.caRotation(), f.passwordChange(), f.migration())
+	found := slices.Concat(f.growth(), f.caRotation(), f.passwordChange(), f.migration())
 	if len(found) == 0 {
 		found = f.rollout() // the other procedures restart the pods themselves
+	}
+	if len(f.rollout()) == 0 { // closing plaintext during a rollout would cut the older pods off
+		found = append(found, f.plaintext()...)
 	}
 	for i := range found {
 		found[i].Set = f.set.Name
@@ -79,7 +82,7 @@ func (f setFacts) migration() []procedure {
 	case isTarget && !hasCluster:
 		return one("migration", "is the target of a migration, and has not joined the source", migrate)
 	case f.record["others"] == "true" && site.Replicas(f.set) > 0: // the annotation may be from an earlier migration
-		return one("migration", "shares its cluster with another site", "if that is a migration, "+migrate)
+		return one("migration", "shares its cluster with another site", "if that is a migration, "+migrate+", with --back if you were rolling it back")
 	case isTarget && f.record["others"] == "false":
 		return one("migration", "has all members, but no upgrade reaches its pods while its values have `join`",
 			"run `kubectl usher merge-values FILE --remove join`, and upgrade the release")
@@ -116,7 +119,8 @@ func (f setFacts) passwordChange() []procedure {
 	if !slices.Contains(f.keys[f.set.Name+"-auth"], "password.previous") {
 		return nil
 	}
-	return one("change-password", "still has root's previous password", "run `"+f.command("change-password", "root")+"`")
+	user := cmp.Or(site.AgentVariable(f.set, "USHER_USER"), "root")
+	return one("change-password", "still has the previous password of "+user, "run `"+f.command("change-password", user)+"`")
 }
 
 // growth finds a claim that is larger than its template, so that a new pod would get a smaller volume.
@@ -125,8 +129,8 @@ func (f setFacts) growth() []procedure {
 		for _, claim := range f.claims {
 			size, wanted := claim.Spec.Resources.Requests.Storage(), template.Spec.Resources.Requests.Storage()
 			if isPodOf(claim.Name, template.Name+"-"+f.set.Name) && size.Cmp(*wanted) > 0 && f.hasPod(claim.Name[len(template.Name)+1:]) {
-				return one("grow", fmt.Sprintf("gives new pods volumes of %s, but %s has grown to %s", wanted, claim.Name, size),
-					"run `"+f.command("grow", size.String(), "--volume", template.Name)+"`")
+				return one("grow", fmt.Sprintf("gives new pods volumes of %s, but %s has %s", wanted, claim.Name, size),
+					"if you want smaller volumes, replace the remaining members (docs/storage.md). If you were growing them, run `"+f.command("grow", size.String(), "--volume", template.Name)+"`")
 			}
 		}
 	}
@@ -142,9 +146,10 @@ func (f setFacts) plaintext() (found []procedure) {
 	if etcd == nil || !f.isChart() {
 		return nil
 	}
+	condition := map[string]string{"peer": "the members of every site have their certificates", "client": "every client uses https"}
 	for _, port := range etcdflags.OfContainer(etcd, nil).PlaintextBesideTLS() {
-		found = append(found, one("enable-tls", "still accepts plaintext on its "+port+" port",
-			"upgrade the release with tls."+port+".keepPlaintext=false (docs/tls.md)")...)
+		found = append(found, one("enable-tls", "has certificates, and accepts plaintext on its "+port+" port",
+			"if you are enabling TLS, and "+condition[port]+", upgrade the release with tls."+port+".keepPlaintext=false (docs/tls.md)")...)
 	}
 	return found
 }

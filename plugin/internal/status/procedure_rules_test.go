@@ -42,6 +42,9 @@ func TestUnfinishedProcedures(t *testing.T) {
 			f.set.Status.UpdateRevision, f.pods[0].Labels = "new", map[string]string{appsv1.ControllerRevisionHashLabelKey: revision}
 		}
 	}
+	withPlaintext := func(f *setFacts) {
+		f.set.Spec.Template.Spec.Containers[0].Args = []string{"--listen-peer-urls=http://0.0.0.0:2380", "--peer-cert-file=tls.crt"}
+	}
 	for _, test := range []struct {
 		change func(*setFacts)
 		next   string // empty is no procedure
@@ -67,9 +70,8 @@ func TestUnfinishedProcedures(t *testing.T) {
 		{withClaim("data-etcd-b-0", "16Gi"), ""},
 		{withRevision("old"), "rollout status statefulset/etcd"},
 		{withRevision("new"), ""},
-		{func(f *setFacts) {
-			f.set.Spec.Template.Spec.Containers[0].Args = []string{"--listen-peer-urls=http://0.0.0.0:2380", "--peer-cert-file=tls.crt"}
-		}, "tls.peer.keepPlaintext=false"},
+		{withPlaintext, "tls.peer.keepPlaintext=false"},
+		{func(f *setFacts) { withPlaintext(f); withRevision("old")(f) }, "rollout status"},
 	} {
 		facts := setFacts{where: site.Site{Set: "etcd"}, set: fake.StatefulSet("etcd"), pods: []corev1.Pod{fake.Pod("etcd-0")}}
 		facts.set.Annotations = map[string]string{chartAnnotation: "3"}
