@@ -52,7 +52,7 @@ def test_a_release_of_this_chart(person, tmp_path):
                                  "--set", "extraArgs={--quota-backend-bytes=4294967296,--heartbeat-interval=300},image.tag=v3.5.9,usher.image.repository=mine/usher",
                                  "--set", "resources.requests.cpu=2"))
     code, values, text, said = person()
-    assert code == 0 and said.count("\n") == 1 and "--values FILE" in said
+    assert code == 0 and said.count("\n") == 2 and "--values FILE" in said and "--prepare" in said
     assert values["image"]["tag"] == "v3.5.9" and values["usher"]["image"]["repository"] == "mine/usher" and values["persistence"]["size"] == "12Gi"
     assert values["tls"]["client"] == {"enabled": True, "existingSecret": "server", "clientCertAuth": True}
     assert values["tls"]["peer"] == {"enabled": True, "existingSecret": "peer", "clientCertAuth": True}
@@ -92,7 +92,8 @@ def test_bitnami(person, tmp_path, shape):
     assert code == 0 and values["image"] == {"tag": "v3.6.4"}
     assert "--quota-backend-bytes=4294967296" in values["extraArgs"]
     if shape == "BITNAMI_10":
-        assert not said and values["auth"]["existingSecret"] == "db-etcd" and values["auth"]["existingSecretKey"] == "etcd-root-password"
+        assert said.count("\n") == 1 and "--prepare" in said
+        assert values["auth"]["existingSecret"] == "db-etcd" and values["auth"]["existingSecretKey"] == "etcd-root-password"
     else:  # a file that this stand-in does not mount
         assert "values: auth: " in said and said.count("\n") == 1
     assert values["extraObjects"][0]["metadata"]["name"] == "db-etcd" and values["fullnameOverride"] == "db-etcd-b"
