@@ -63,7 +63,7 @@ def test_every_command_has_help_completion_and_a_man_page(user):
 
 def test_move_is_an_alias_of_migrate(user):
     assert user.run("move --help") == user.run("migrate --help") and max(map(len, user.run("--help")[1].splitlines())) <= 100
-    assert user.completes("m") == ["migrate", ":4"] and user.completes("mo") == ["move", ":4"]
+    assert user.completes("m") == ["merge-values", "migrate", ":4"] and user.completes("mo") == ["move", ":4"]
     assert user.completes("move --") == user.completes("migrate --") and "--back" in user.completes("move --")
     plan = "\n".join(json.dumps(step(name), separators=(",", ":")) for name in ("handover", "retire", "done"))
     user.kubectl.add(stateful_set("db"))

@@ -19,7 +19,7 @@ Mappings are combined, and so are lists whose entries have a name, such as auth.
 value replaces the file's. It changes no cluster: upgrade the release afterwards.
 
 examples:
-  echo 'auth: {autoEnable: true}' | kubectl usher merge-values values.yaml
+  kubectl usher merge-values values.yaml <changes.yaml
   kubectl usher merge-values values.yaml --remove auth.users.shop
 `
 
