@@ -42,7 +42,7 @@ func Command(env *command.Env) *command.Command {
 	flags := command.Group{Title: "flags", Flags: []command.Flag{
 		{Name: "values", Value: command.File, Help: "the source's values, if it is a release of charts/etcd; needs helm", Set: v.addFiles},
 		{Name: "peer-cidrs", Value: "CIDR,...", Help: "for NetworkPolicies: the ranges that both sites' pods connect from", Set: v.addCIDRs},
-		{Name: "prepare", Help: "also create the target's namespace, copy the Secrets that it needs, and\nlet it through the source's NetworkPolicy",
+		{Name: "prepare", Help: "also create the target's namespace, copy the Secrets that it needs,\nand let it through the source's NetworkPolicy",
 			Set: command.StoreTrue(&v.prepares)},
 		env.YesFlag("with --prepare: do not ask for confirmation"),
 	}}
