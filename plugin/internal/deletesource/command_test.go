@@ -13,6 +13,7 @@ import (
 
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/commandtest"
+	"etcd-usher/plugin/internal/site"
 )
 
 const (
@@ -35,7 +36,7 @@ func claim(name, component string) corev1.PersistentVolumeClaim {
 func sourceSet(change func(*appsv1.StatefulSet)) commandtest.Reply {
 	set := commandtest.StatefulSet("etcd")
 	set.Namespace, set.Spec.Replicas = "prod", new(int32(0))
-	set.Annotations = map[string]string{chartAnnotation: "3", releaseAnnotation: "db"}
+	set.Annotations = map[string]string{site.ReplicaCountAnnotation: "3", releaseAnnotation: "db"}
 	set.Labels = map[string]string{"helm.sh/chart": "etcd-0.3.0"}
 	change(set)
 	return commandtest.JSON(set)
@@ -134,7 +135,7 @@ func TestNothingIsDeletedUnlessTheSourceHasMigratedToARunningTarget(t *testing.T
 	})
 	for want, change := range map[string]func(*commandtest.Cluster){
 		"has 2 replicas":          withSet(func(set *appsv1.StatefulSet) { set.Spec.Replicas = new(int32(2)) }),
-		"is not from charts/etcd": withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, chartAnnotation) }),
+		"is not from charts/etcd": withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, site.ReplicaCountAnnotation) }),
 		"could create it again":   withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, releaseAnnotation) }),
 		"still has a pod":         func(c *commandtest.Cluster) { withSourcePods(c, commandtest.Pod("etcd-0", commandtest.Terminating)) },
 		"reader-0 uses the claim": func(c *commandtest.Cluster) { withSourcePods(c, reader) },

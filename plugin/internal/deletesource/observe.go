@@ -23,10 +23,7 @@ import (
 
 // find returns nil without an error if the object does not exist.
 func find[T any](ctx context.Context, client kubectl.Client, wanted object) (*T, error) {
-	found, err := kubectl.Get[T](ctx, client, wanted.kind, wanted.name)
-	if errors.Is(err, kubectl.ErrNotFound) {
-		return nil, nil
-	}
+	found, err := kubectl.Find[T](ctx, client, wanted.kind, wanted.name)
 	if err != nil {
 		return nil, cli.Failf("cannot read %s in context %s; see kubectl's error above. %s", wanted, client.Context, cli.NothingChanged)
 	}

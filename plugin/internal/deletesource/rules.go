@@ -11,14 +11,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"etcd-usher/plugin/internal/pair"
 	"etcd-usher/plugin/internal/site"
 )
 
 const (
-	chartAnnotation   = "etcd-usher.io/replica-count" // only charts/etcd sets it
 	releaseAnnotation = "meta.helm.sh/release-name"
 	managerLabel      = "app.kubernetes.io/managed-by"
-	manualSteps       = `docs/migrate-manually.md, "7. Delete the source"`
 )
 
 // source is what is left of the migration's source.
@@ -39,18 +38,18 @@ func (s source) problem(targetCluster string) string {
 	case slices.ContainsFunc(s.pods, s.isMember):
 		return fmt.Sprintf("the source %s still has a pod. Wait until it has terminated", s.name)
 	case s.record == nil || s.record.Data["cluster-id"] == "":
-		return fmt.Sprintf("no set record shows which cluster the volumes of %s belong to. Follow %s", s.name, manualSteps)
+		return fmt.Sprintf("no set record shows which cluster the volumes of %s belong to. Follow %s", s.name, pair.ManualDeletion)
 	case s.record.Data["cluster-id"] != targetCluster:
 		return fmt.Sprintf("the source %s had the cluster %s, and the target has %s. Check --from. After a restore at the target, follow %s",
-			s.name, s.record.Data["cluster-id"], targetCluster, manualSteps)
+			s.name, s.record.Data["cluster-id"], targetCluster, pair.ManualDeletion)
 	case s.record.Data["moved-away"] != "true":
 		return fmt.Sprintf("the set record of %s does not show that it has migrated away, so it may only be paused. If it has, follow %s",
-			s.name, manualSteps)
+			s.name, pair.ManualDeletion)
 	case s.set == nil && s.headless != nil:
 		return fmt.Sprintf("the StatefulSet %s is gone, but its Service %s shows that its release remains, and could create it again. "+
 			"Remove the release with Helm, from its parent chart, or from Argo CD or Flux", s.name, s.headless.Name)
-	case s.set != nil && s.set.Annotations[chartAnnotation] == "":
-		return fmt.Sprintf("the source %s is not from charts/etcd. Follow %s", s.name, manualSteps)
+	case s.set != nil && !site.IsChart(s.set):
+		return fmt.Sprintf("the source %s is not from charts/etcd. Follow %s", s.name, pair.ManualDeletion)
 	}
 	return ""
 }

@@ -29,6 +29,15 @@ func Get[T any](ctx context.Context, client Client, kind, name string, flags ...
 	return &object, nil
 }
 
+// Find is Get for an object that may be absent. It returns nil without an error only if the object does not exist.
+func Find[T any](ctx context.Context, client Client, kind, name string, flags ...string) (*T, error) {
+	object, err := Get[T](ctx, client, kind, name, flags...)
+	if errors.Is(err, ErrNotFound) {
+		return nil, nil
+	}
+	return object, err
+}
+
 // List reads all objects of a kind, as in List[corev1.Pod](ctx, client, "pods"). Output that is not a list is an
 // error, so an empty result proves that there is no such object.
 func List[T any](ctx context.Context, client Client, kind string, flags ...string) ([]T, error) {

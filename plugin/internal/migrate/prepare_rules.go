@@ -66,7 +66,7 @@ func importedObjects(container *corev1.Container) []objectName {
 
 // smallerRevisionWarning is empty unless the target's release has a revision with fewer replicas than it is about to run.
 func smallerRevisionWarning(target *appsv1.StatefulSet, members int) string {
-	rendered, isRelease := parseCount(target.Annotations[replicaCountAnnotation])
+	rendered, isRelease := parseCount(target.Annotations[site.ReplicaCountAnnotation])
 	if site.SignalName(target) == "" {
 		rendered = site.Replicas(target) // join.deferStart renders 0 replicas, whatever replicaCount is
 	}

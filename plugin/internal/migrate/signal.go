@@ -99,13 +99,8 @@ func withdrawSignal(ctx context.Context, where site.Site) error {
 	return destructive.DeleteSignal(where.Kubectl, name).Run(ctx)
 }
 
-// findConfigMap returns nil without an error only if the ConfigMap does not exist.
 func findConfigMap(ctx context.Context, client kubectl.Client, name string) (*corev1.ConfigMap, error) {
-	found, err := kubectl.Get[corev1.ConfigMap](ctx, client, "configmap", name)
-	if errors.Is(err, kubectl.ErrNotFound) {
-		return nil, nil
-	}
-	return found, err
+	return kubectl.Find[corev1.ConfigMap](ctx, client, "configmap", name)
 }
 
 func create(ctx context.Context, client kubectl.Client, object any) error {

@@ -28,13 +28,10 @@ func (f siteFacts) counts() site.Counts {
 	return counts
 }
 
-// replicaCountAnnotation is the replicaCount with which charts/etcd was rendered.
-const replicaCountAnnotation = "etcd-usher.io/replica-count"
-
 // installedSize is the number of members that the user has given a target, also while its pods wait for the signal.
 // Such a release keeps its replicaCount when a rollback has scaled it to 0. Any other may never have had that many pods.
 func installedSize(target *appsv1.StatefulSet) int {
-	rendered, isRelease := parseCount(target.Annotations[replicaCountAnnotation])
+	rendered, isRelease := parseCount(target.Annotations[site.ReplicaCountAnnotation])
 	if isRelease && site.SignalName(target) != "" {
 		return max(site.Replicas(target), rendered)
 	}

@@ -60,7 +60,7 @@ func TestWithWhichSizeATargetWasInstalled(t *testing.T) {
 		"join.deferStart":               {newSet("db", 0), "3", 0},
 		"another chart":                 {newSet("db", 3), "", 3},
 	} {
-		test.target.Annotations[replicaCountAnnotation] = test.replicaCount
+		test.target.Annotations[site.ReplicaCountAnnotation] = test.replicaCount
 		if got := installedSize(test.target); got != test.want {
 			t.Errorf("%s: got %d, want %d", name, got, test.want)
 		}

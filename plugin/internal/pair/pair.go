@@ -8,6 +8,9 @@ import (
 	"etcd-usher/plugin/internal/site"
 )
 
+// ManualDeletion cites the steps that delete a source without `delete-source`.
+const ManualDeletion = `docs/migrate-manually.md, "7. Delete the source"`
+
 // Pair is the two StatefulSets of a migration. Each client has a context.
 type Pair struct {
 	Source, Target site.Site

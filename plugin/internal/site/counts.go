@@ -14,6 +14,12 @@ import (
 // FullSizeAnnotation keeps the number of members of a StatefulSet while a migration or a restore scales it.
 const FullSizeAnnotation = "etcd-usher.io/members"
 
+// ReplicaCountAnnotation is the replicaCount with which charts/etcd was rendered. No other chart sets it.
+const ReplicaCountAnnotation = "etcd-usher.io/replica-count"
+
+// IsChart is true if charts/etcd has rendered the StatefulSet.
+func IsChart(set *appsv1.StatefulSet) bool { return set.Annotations[ReplicaCountAnnotation] != "" }
+
 // Role is the part of a StatefulSet in a migration, as messages name it. Other commands work on a target.
 type Role string
 

@@ -3,7 +3,6 @@ package values
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -75,18 +74,9 @@ func findSource(ctx context.Context, client kubectl.Client, name string) (*appsv
 	return chooseSource(sets, name, place)
 }
 
-// getIfExists returns nil without an error if the object does not exist.
-func getIfExists[T any](ctx context.Context, client kubectl.Client, kind, name string) (*T, error) {
-	object, err := kubectl.Get[T](ctx, client, kind, name)
-	if errors.Is(err, kubectl.ErrNotFound) {
-		return nil, nil
-	}
-	return object, err
-}
-
-// getIfAllowed is getIfExists for an object whose permission is optional. It records a missing one in the facts.
+// getIfAllowed is kubectl.Find for an object whose permission is optional. It records a missing one in the facts.
 func getIfAllowed[T any](ctx context.Context, o observer, kind, name string) (*T, error) {
-	object, err := getIfExists[T](ctx, o.client, strings.ToLower(kind), name)
+	object, err := kubectl.Find[T](ctx, o.client, strings.ToLower(kind), name)
 	if kubectl.IsForbidden(err) {
 		o.forbidden = append(o.forbidden, kind+" "+name)
 	} else if err != nil {
@@ -114,10 +104,10 @@ func (o observer) readSettings(ctx context.Context) error {
 func (o observer) readNeighbours(ctx context.Context) error {
 	var err error
 	if o.isChart() {
-		o.generator, err = getIfExists[batchv1.CronJob](ctx, o.client, "cronjob", o.set.Name+"-secrets")
+		o.generator, err = kubectl.Find[batchv1.CronJob](ctx, o.client, "cronjob", o.set.Name+"-secrets")
 		o.isGeneratorUnknown = err != nil
 	}
-	o.policy, err = getIfExists[networkingv1.NetworkPolicy](ctx, o.client, "networkpolicy", o.set.Name)
+	o.policy, err = kubectl.Find[networkingv1.NetworkPolicy](ctx, o.client, "networkpolicy", o.set.Name)
 	o.isPolicyUnknown = err != nil
 	if o.set.Name == o.set.Spec.ServiceName {
 		return nil

@@ -91,7 +91,7 @@ func (p *preparation) targetPlace() string {
 
 // planNamespace lets a user go on who may use the namespace, but not read that object.
 func (p *preparation) planNamespace(ctx context.Context) error {
-	namespace, err := getIfExists[corev1.Namespace](ctx, p.to, "namespace", p.to.Namespace)
+	namespace, err := kubectl.Find[corev1.Namespace](ctx, p.to, "namespace", p.to.Namespace)
 	switch {
 	case namespace != nil || kubectl.IsForbidden(err):
 		return nil
@@ -110,7 +110,7 @@ func (p *preparation) create(description string, object any) error {
 }
 
 func readSecret(ctx context.Context, client kubectl.Client, name string) (*corev1.Secret, error) {
-	secret, err := getIfExists[corev1.Secret](ctx, client, "secret", name)
+	secret, err := kubectl.Find[corev1.Secret](ctx, client, "secret", name)
 	if err != nil {
 		return nil, cli.Failf("cannot read the Secret %s in context %s: %s. %s", name, client.Context, kubectl.LastErrorLine(err), cli.NothingChanged)
 	}

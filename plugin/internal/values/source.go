@@ -14,9 +14,7 @@ import (
 )
 
 const (
-	// chartAnnotation is on every StatefulSet of charts/etcd.
-	chartAnnotation = "etcd-usher.io/replica-count"
-	jwtKeyFile      = "/etc/etcd/jwt/jwt.key"
+	jwtKeyFile = "/etc/etcd/jwt/jwt.key"
 	// The chart shortens its name to these lengths, to leave room for its suffixes.
 	maxNameBytes            = 40
 	maxRestoreTestNameBytes = 39
@@ -88,7 +86,7 @@ func (s source) refusePartialTLS() error {
 	return nil
 }
 
-func (s source) isChart() bool { return s.set.Annotations[chartAnnotation] != "" }
+func (s source) isChart() bool { return site.IsChart(s.set) }
 
 func (s source) pod() *corev1.PodSpec { return &s.set.Spec.Template.Spec }
 

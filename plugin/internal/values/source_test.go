@@ -13,6 +13,7 @@ import (
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/etcdflags"
 	"etcd-usher/plugin/internal/kubectl"
+	"etcd-usher/plugin/internal/site"
 )
 
 func decode[T any](t *testing.T, text string) *T {
@@ -40,7 +41,7 @@ func newFacts(flags ...string) *facts {
 // newRelease is newFacts for a release of charts/etcd.
 func newRelease(flags ...string) *facts {
 	found := newFacts(flags...)
-	found.set.Annotations = map[string]string{chartAnnotation: "1"}
+	found.set.Annotations = map[string]string{site.ReplicaCountAnnotation: "1"}
 	return found
 }
 
