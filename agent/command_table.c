@@ -42,7 +42,7 @@ const struct command command_table[] = {
                  "# Follow a scale-up or a rolling restart\n"
                  "etcd-usher status --watch",
      .settings = SETTINGS_FOR_STATUS,
-     .flags = "output watch"},
+     .flags = "output watch width"},
     {.name = "preflight",
      .run = command_preflight,
      .group = inspect,

@@ -23,7 +23,7 @@ struct screen {
     size_t rows; /* 0 = unknown */
 };
 
-static void read_screen(struct screen *out)
+static void read_screen(const struct settings *settings, struct screen *out)
 {
     const char *term = getenv("TERM"), *no_colour = getenv("NO_COLOR");
     struct winsize size = {0};
@@ -37,6 +37,8 @@ static void read_screen(struct screen *out)
         out->terminal.columns = size.ws_col;
         out->rows = size.ws_row;
     }
+    if (settings->table_columns > 0)
+        out->terminal.columns = settings->table_columns;
 }
 
 static bool make_table(const char *text, const struct screen *screen, struct bounded_text *out, struct usher_error *err)
@@ -163,7 +165,7 @@ static enum usher_exit watch(const struct settings *settings, struct usher_error
     sigprocmask(SIG_BLOCK, &signals, NULL);
     do {
         struct screen screen;
-        read_screen(&screen);
+        read_screen(settings, &screen);
         bounded_text_reset(&now);
         result = ask(settings, &screen, &now, err);
         if (result != USHER_EXIT_DONE && is_first)
@@ -195,7 +197,7 @@ static enum usher_exit show_once(const struct settings *settings, struct usher_e
     struct screen screen;
     enum usher_exit result;
 
-    read_screen(&screen);
+    read_screen(settings, &screen);
     result = ask(settings, &screen, &text, err);
     fputs(bounded_text_c(&text), stdout);
     bounded_text_done(&text);

@@ -15,9 +15,12 @@ static const struct {
                      {"POD", false},   {"ROLE", false}, {"VERSION", false}, {"DB SIZE", true},
                      {"IN USE", true}, {"LAG", true},   {"CLIENTS", true},  {"STATE", false}};
 
-/* The columns to drop on a narrow terminal, in this order. */
-static const enum column droppable[] = {COLUMN_SLOT,    COLUMN_VERSION, COLUMN_IN_USE,
-                                        COLUMN_CLIENTS, COLUMN_SIZE,    COLUMN_LAG};
+/* The columns to drop on a narrow terminal, in this order. Only the last ones are worth an abbreviated name. */
+static const struct {
+    enum column column;
+    bool shortens_names;
+} droppable[] = {{COLUMN_SLOT, false},   {COLUMN_VERSION, false}, {COLUMN_IN_USE, false},
+                 {COLUMN_CLIENTS, true}, {COLUMN_SIZE, true},     {COLUMN_LAG, true}};
 
 static const char *const colours[] = {[TONE_PLAIN] = NULL,   [TONE_GOOD] = "32",  [TONE_BAD] = "31",
                                       [TONE_WARNING] = "33", [TONE_STRONG] = "1", [TONE_FAINT] = "2"};
@@ -102,10 +105,12 @@ static void fit(struct grid *grid)
     narrow(grid, COLUMN_SLOT, NAME_PREFERRED);
     narrow(grid, COLUMN_NAME, NAME_PREFERRED);
     for (size_t i = 0; i < sizeof droppable / sizeof droppable[0] && width_of(grid) > grid->terminal->columns; i++) {
-        narrow(grid, COLUMN_NAME, NAME_MIN);
-        narrow(grid, COLUMN_SITE, NAME_MIN);
+        if (droppable[i].shortens_names) {
+            narrow(grid, COLUMN_NAME, NAME_MIN);
+            narrow(grid, COLUMN_SITE, NAME_MIN);
+        }
         if (width_of(grid) > grid->terminal->columns)
-            grid->widths[droppable[i]] = 0;
+            grid->widths[droppable[i].column] = 0;
     }
 }
 

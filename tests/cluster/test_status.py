@@ -1,67 +1,27 @@
 """`etcd-usher status` beside a real sidecar: a table on a terminal, which one pod answers for all; JSON for everybody else."""
-import fcntl
 import json
-import os
-import pty
 import re
-import select
 import signal
 import socket
-import struct
 import subprocess
-import termios
-import time
 
 import pytest
 from bed.bed import USHER
 from bed.client import call
 from bed.network import is_possible
-from bed.process import WaitExpired, unless_refused, wait_until
+from bed.process import unless_refused, wait_until
+from bed.screen import Screen
 from bed.status import page_of
 
 LIMIT = 60
 
 
-class Screen:
-    """A terminal of its own, and the command that writes to it."""
-
-    def __init__(self, pod, *flags, columns=100, rows=30, **env):
-        self.main, terminal = pty.openpty()
-        fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
-        self.popen = subprocess.Popen([USHER, "status", f"--plan-dir={pod.plan}", *flags], stdin=terminal, stdout=terminal, stderr=terminal,
-                                      start_new_session=True, env={"LC_ALL": "C.UTF-8", **env},
-                                      preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
-        os.close(terminal)
-        self.text = ""
-
-    def read(self, until=None):
-        """Up to its end, or until it has shown these words."""
-        end = time.monotonic() + LIMIT
-        while until is None or until not in self.text:
-            if time.monotonic() >= end:
-                raise WaitExpired(self.text)
-            if not select.select([self.main], [], [], 0.1)[0]:
-                continue
-            try:
-                data = os.read(self.main, 65536)
-            except OSError:  # the other end is closed
-                break
-            if not data:
-                break
-            self.text += data.decode().replace("\r\n", "\n")
-        return self.text
-
-    def press(self, key):
-        os.write(self.main, key)
-
-    def end(self):
-        text, code = self.read(), self.popen.wait(LIMIT)
-        os.close(self.main)
-        return text, code
+def status_screen(pod, *flags, rows=30, **env):
+    return Screen([USHER, "status", f"--plan-dir={pod.plan}", *flags], env, rows=rows)
 
 
 def shows_all(pod):
-    text, code = Screen(pod, NO_COLOR="1").end()
+    text, code = status_screen(pod, NO_COLOR="1").end()
     assert code == 0, text
     return text if "2 voters, 2 healthy: none may fail" in text else None
 
@@ -70,20 +30,22 @@ def test_one_pod_answers_for_all_on_a_terminal(bed):
     pods = bed.set(2, leave="asked")
     bed.grow(pods)
     for pod in pods:
-        wait_until(lambda pod=pod: shows_all(pod), lambda pod=pod: f"{pod.name} shows both: {Screen(pod, NO_COLOR='1').end()[0]}")
+        wait_until(lambda pod=pod: shows_all(pod), lambda pod=pod: f"{pod.name} shows both: {status_screen(pod, NO_COLOR='1').end()[0]}")
     text = shows_all(pods[0]) or ""
     assert "\033" not in text and max(map(len, text.splitlines())) <= 100
     for pod in pods:
         mark = ">" if pod is pods[0] else " "
         assert re.search(rf"^{mark} {pod.name} +{pod.member_id:x} +(leader|voter) .* healthy$", text, re.MULTILINE), text
-    assert "\033[32mhealthy\033[0m" in Screen(pods[0]).end()[0]
+    narrow = status_screen(pods[0], "--width=60", NO_COLOR="1").end()[0]
+    assert max(map(len, narrow.splitlines())) <= 60 < max(map(len, text.splitlines())), narrow
+    assert "\033[32mhealthy\033[0m" in status_screen(pods[0]).end()[0]
 
 
 def test_the_table_has_a_change_of_the_moment_before(bed):
     pod = bed.set(1)[0].start_and_wait()
 
     def table():
-        return Screen(pod, NO_COLOR="1").end()[0]
+        return status_screen(pod, NO_COLOR="1").end()[0]
     for _ in range(3):
         learner = {"peerURLs": [f"http://{bed.address(99)}:2380"], "isLearner": True}
         added = wait_until(lambda learner=learner: unless_refused(lambda: call(pod.client, "/v3/cluster/member/add", learner)), "member add")
@@ -98,14 +60,14 @@ def test_it_is_json_without_a_terminal(bed):
     command = [USHER, "status", f"--plan-dir={pod.plan}"]
     said = json.loads(subprocess.run(command, capture_output=True, text=True, timeout=LIMIT, check=True).stdout)
     assert said["ready"] and said["cluster"]["members"][0]["id"] == f"{pod.member_id:x}" and said["clients"]["connections"] == 0
-    assert json.loads(Screen(pod, "--output=json").end()[0])["name"] == pod.name
+    assert json.loads(status_screen(pod, "--output=json").end()[0])["name"] == pod.name
     table = subprocess.run([*command, "--output=table"], capture_output=True, text=True, timeout=LIMIT, check=True).stdout
     assert table.startswith("  NAME ") and "\033" not in table
 
 
 def test_watching_paints_in_place_until_ctrl_c(bed):
     pod = bed.set(1)[0].start_and_wait()
-    screen = Screen(pod, "--watch", rows=6, NO_COLOR="1")
+    screen = status_screen(pod, "--watch", rows=6, NO_COLOR="1")
     screen.read(until="1 voter, 1 healthy")
     pod.sidecar.signal(signal.SIGKILL)
     screen.read(until="cannot connect to the sidecar")
@@ -126,7 +88,7 @@ def test_a_pods_clients_are_told_from_members(bed, network):
     bed.grow(pods)
     with socket.create_connection((pods[0].ip, 2379), timeout=LIMIT) as client:
         ours = client.getsockname()[0]
-        screen = lambda: Screen(pods[1], NO_COLOR="1").end()[0]  # noqa: E731
+        screen = lambda: status_screen(pods[1], NO_COLOR="1").end()[0]  # noqa: E731
         wait_until(lambda: re.search(rf"^  {pods[0].name} .* 1  healthy$", screen(), re.MULTILINE), lambda: f"one client at {pods[0].name}: {screen()}")
         said = json.loads(subprocess.run([USHER, "status", f"--plan-dir={pods[0].plan}"], capture_output=True, timeout=LIMIT, check=True).stdout)
         assert said["clients"] == {"connections": 1, "addresses": [{"address": ours, "connections": 1}]}
@@ -148,12 +110,12 @@ def test_any_pod_tells_who_does_not_reach_whom(bed, network):
         return [[(rows[one] or {}).get(other) for other in ids if other != one] for one in ids]
 
     wait_until(lambda: matrix() == [[True, True]] * 3, lambda: f"all reach each other: {matrix()}")
-    assert "reach" not in Screen(pods[2], NO_COLOR="1").end()[0]
+    assert "reach" not in status_screen(pods[2], NO_COLOR="1").end()[0]
     network.swallow(pods[0], pods[1].peer_side)
     cut = [[False, True], [False, True], [True, True]]
     wait_until(lambda: (now := matrix()) == cut or (now[2] == [True, True] and [now[0], now[1]] in ([cut[0], cut[2]], [cut[2], cut[1]])),
                lambda: f"two do not reach each other: {matrix()}")
-    seen, text = matrix(), Screen(pods[2], NO_COLOR="1").end()[0]
+    seen, text = matrix(), status_screen(pods[2], NO_COLOR="1").end()[0]
     for row, words in enumerate(("etcd-0 cannot reach etcd-1", "etcd-1 cannot reach etcd-0")):
         if not seen[row][0]:
             assert re.search(f"^network   {words}$", text, re.MULTILINE), text

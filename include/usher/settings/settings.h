@@ -153,6 +153,7 @@ struct settings {
     struct cluster_id source_cluster; /* migrate; 0 = unknown */
     bool is_for_plugin;               /* the text is followed by the JSON result */
     bool watches;                     /* status --watch */
+    unsigned table_columns;           /* status --width; 0 = not given */
     bool is_dry_run;
     bool other_side;    /* remove-member --other-side */
     bool drops_history; /* defrag --keep: compact all but the last `keep_revisions` revisions */
