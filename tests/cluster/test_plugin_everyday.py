@@ -6,8 +6,9 @@ from bed import call
 from bed.client import encode, read_keys
 from bed.everyday import members, result_of, untouched
 from bed.process import wait_until
-from bed.releases import FIRST_RELEASE, programs_of
+from bed.releases import FIRST_RELEASE, LAST_WITH_SCRIPT, programs_of
 from bed.restore import put
+from bed.screen import Screen
 
 
 def database_bytes(pod):
@@ -84,6 +85,26 @@ def test_the_tables_come_from_the_agent(bed, install, commit):
     assert "no member to remove" in text_of("remove-member", "8e9e05c52164694e", "-y")
 
 
+@pytest.mark.one_version
+@pytest.mark.parametrize("commit", [None, pytest.param(LAST_WITH_SCRIPT, marks=pytest.mark.slow)])
+def test_the_output_fits_a_terminal(bed, install, commit):
+    pod, = bed.set(1)
+    pod.programs = commit and programs_of(commit)
+    kubectl = install([pod]).kubectl
+
+    def lines_of(columns, *arguments):
+        text, _ = Screen([kubectl.plugin, *arguments], kubectl.env, columns).end()
+        print(text)
+        return text.splitlines()
+
+    for columns in (60, 80, 120):
+        table = lines_of(columns, "status")
+        assert "1 voter, 1 healthy" in " ".join(table)
+        assert columns < 80 or commit or f"> {pod.flags['name']} " in " ".join(table), "the name is whole"
+        assert commit or max(map(len, table)) <= columns, "an older agent assumes 100 columns"
+        assert max(map(len, lines_of(columns, "defrag", "--keep=1", "--dry-run", "--set=absent"))) <= columns
+
+
 def test_verify_defrag_status_and_version(bed, install):
     pod, = bed.set(1)
     west = install([pod])
@@ -110,6 +131,7 @@ def test_the_exit_codes_of_the_agent_are_passed_on(bed, install):
     west.lose_nodes(pods[0])
     done = west.kubectl.usher("verify", "-o", "json")
     assert (done.code, result_of(done)["reason"]) == (4, "verify-silent")
+    assert "DNS" in done.output, "a voter whose name resolves slowly looks the same as one that is down"
     assert re.search(r"comparing the members from etcd-[12] \(", done.output), "it reports progress while the agent waits"
     assert west.kubectl.usher("version").code == 1
 

@@ -76,7 +76,7 @@ func (a Agent) CallForText(ctx context.Context, request Request) Reply {
 	output = bytes.TrimSuffix(output, []byte("\n"))
 	resultAt := bytes.LastIndexByte(output, '\n') + 1
 	if resultAt > 0 {
-		a.Session.Say(string(output[:resultAt-1]))
+		a.Session.Relay(string(output[:resultAt-1]))
 	}
 	return parseReply(output[resultAt:], exitCode)
 }

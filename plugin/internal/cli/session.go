@@ -76,16 +76,19 @@ func (s *Session) Out() io.Writer {
 // Err is standard error.
 func (s *Session) Err() io.Writer { return s.streams.Err }
 
-// Say prints a line on Out. It ignores a failed write, because Run ends the command if the reader has exited. A command
-// whose product is its output writes to Out, and checks the result.
-func (s *Session) Say(line string) { _, _ = fmt.Fprintln(s.Out(), Plain(line)) }
+// Say prints a line on Out, wrapped for a terminal. It ignores a failed write, because Run ends the command if the reader
+// has exited. A command whose product is its output writes to Out, and checks the result.
+func (s *Session) Say(line string) { _, _ = fmt.Fprintln(s.Out(), wrap("", Plain(line), s.Columns())) }
+
+// Relay is Say for text that the agent has laid out, so it wraps nothing.
+func (s *Session) Relay(text string) { _, _ = fmt.Fprintln(s.Out(), Plain(text)) }
 
 // Sayf formats a line for Say.
 func (s *Session) Sayf(format string, args ...any) { s.Say(fmt.Sprintf(format, args...)) }
 
 // Warnf prints a line on standard error, after the name of the program.
 func (s *Session) Warnf(format string, args ...any) {
-	_, _ = fmt.Fprintf(s.streams.Err, "%s: %s\n", s.program(), Plain(fmt.Sprintf(format, args...)))
+	_, _ = fmt.Fprintln(s.streams.Err, wrap(s.program()+": ", Plain(fmt.Sprintf(format, args...)), columnsOf(s.streams.Err)))
 }
 
 // program is the prefix of errors. Three commands can also be installed as programs of their own.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -45,12 +46,12 @@ func (s *status) observeAll(ctx context.Context, contexts []string) []observatio
 // observeDetails adds the unfinished procedures and the causes to `seen`. The result waits for both.
 func (s *status) observeDetails(ctx context.Context, seen []observation) (wait func()) {
 	var reads sync.WaitGroup
-	unfinished, causes := make([][]procedure, len(seen)), make([][]string, len(seen))
+	begun, causes := make([]procedures, len(seen)), make([][]string, len(seen))
 	for i, each := range seen {
 		if each.failure != "" {
 			continue
 		}
-		reads.Go(func() { unfinished[i] = findProcedures(ctx, each, s.set) })
+		reads.Go(func() { begun[i] = findProcedures(ctx, each, s.set) })
 		unready := unreadyPods(each.pods)
 		causes[i] = make([]string, len(unready))
 		for j, pod := range unready {
@@ -60,7 +61,7 @@ func (s *status) observeDetails(ctx context.Context, seen []observation) (wait f
 	return func() {
 		reads.Wait()
 		for i := range seen {
-			seen[i].unfinished, seen[i].causes = unfinished[i], causes[i]
+			seen[i].procedures, seen[i].causes = begun[i], causes[i]
 		}
 	}
 }
@@ -83,7 +84,7 @@ func (s *status) askAgents(ctx context.Context, seen []observation) reports {
 	if hasSeveralSets(seen) {
 		return s.askEachCluster(ctx, seen)
 	}
-	if output, ok := reportOf(ctx, candidatesOf(seen, ""), s.outputFlag()); ok {
+	if output, ok := s.reportOf(ctx, candidatesOf(seen, ""), s.outputFlag()); ok {
 		return reports{clusters: []report{{output: output}}}
 	}
 	return reports{}
@@ -95,13 +96,13 @@ func (s *status) askEachCluster(ctx context.Context, seen []observation) reports
 	var reportedIDs []string
 	for _, set := range setsOf(seen...) {
 		candidates := candidatesOf(seen, set)
-		output, ok := reportOf(ctx, candidates, jsonFlag)
+		output, ok := s.reportOf(ctx, candidates, jsonFlag)
 		id := clusterID(output)
 		if id != "" && slices.Contains(reportedIDs, id) {
 			continue
 		}
 		if !s.JSON {
-			output, ok = reportOf(ctx, candidates, s.outputFlag())
+			output, ok = s.reportOf(ctx, candidates, s.outputFlag())
 		}
 		if ctx.Err() != nil {
 			break
@@ -118,12 +119,17 @@ func (s *status) askEachCluster(ctx context.Context, seen []observation) reports
 	return found
 }
 
-func reportOf(ctx context.Context, candidates []agent.Agent, outputFlag string) ([]byte, bool) {
-	isValid := agent.IsObject
-	if outputFlag != jsonFlag {
-		isValid = func(output []byte) bool { return len(bytes.TrimSpace(output)) > 0 }
+// reportOf passes the terminal's width, because the agent's own output is a pipe.
+func (s *status) reportOf(ctx context.Context, candidates []agent.Agent, outputFlag string) ([]byte, bool) {
+	words := []string{"status", outputFlag}
+	if outputFlag == jsonFlag {
+		return agent.FirstOutput(ctx, candidates, agent.IsObject, words)
 	}
-	return agent.FirstOutput(ctx, candidates, isValid, "status", outputFlag)
+	hasText := func(output []byte) bool { return len(bytes.TrimSpace(output)) > 0 }
+	if columns := s.Columns(); columns > 0 {
+		return agent.FirstOutput(ctx, candidates, hasText, words, "--width="+strconv.Itoa(columns))
+	}
+	return agent.FirstOutput(ctx, candidates, hasText, words)
 }
 
 // awaitsMigration is true only if the pods of this name have never started in any context, so they have no cluster.

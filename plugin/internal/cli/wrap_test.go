@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestWrapBreaksOnlyProse(t *testing.T) {
+	const prose = "the volumes of the source still hold the data of its members"
+	for name, test := range map[string]struct {
+		prefix, text string
+		columns      int
+		want         string // empty is unchanged
+	}{
+		"a pipe":           {text: prose},
+		"a tiny terminal":  {text: prose, columns: 20},
+		"an empty line":    {columns: 40},
+		"a line that fits": {text: prose, columns: len(prose)},
+		"a table":          {text: "etcd-0  " + prose, columns: 40},
+		"a comment":        {text: "# " + prose, columns: 40},
+		"a deep line":      {text: "    " + prose, columns: 40},
+		"a command":        {text: "  kubectl delete pod etcd-0 --context west -n production", columns: 40},
+		"one long word":    {text: strings.Repeat("x", 90), columns: 40},
+		"prose":            {"", prose, 40, "the volumes of the source still hold the\n  data of its members"},
+		"indented prose":   {"", "  " + prose, 40, "  the volumes of the source still hold\n    the data of its members"},
+		"the program's name": {"kubectl usher: ", prose + "\nSee it.", 40,
+			"kubectl usher: the volumes of the source\n  still hold the data of its members\nSee it."},
+		"backticks": {"", "to finish the migration, run `mv a.yaml values.yaml`, and wait", 40,
+			"to finish the migration, run\n  `mv a.yaml values.yaml`, and wait"},
+		"a final command": {"", "Nothing was changed. Run: helm upgrade etcd charts/etcd -f values.yaml --wait", 40,
+			"Nothing was changed. Run:\n  helm upgrade etcd charts/etcd -f values.yaml --wait"},
+	} {
+		want := test.want
+		if want == "" {
+			want = test.text
+		}
+		if got := wrap(test.prefix, test.text, test.columns); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
