@@ -116,22 +116,30 @@ func (s *status) show(seen []observation, found reports) {
 			if found.areSeveral {
 				s.Sayf("StatefulSet %s:", cluster.set)
 			}
-			s.Sayf("%s\n", strings.TrimRight(string(cluster.output), "\n"))
+			s.Relay(strings.TrimRight(string(cluster.output), "\n") + "\n")
 		}
-		for _, each := range seen {
-			s.Say(summaryOf(each, s.set))
-			for _, cause := range each.causes {
-				s.Say("  " + cause)
-			}
-		}
-		for _, each := range seen {
-			for _, begun := range each.unfinished {
-				s.Sayf("Unfinished in %s: %s %s.\n  Next, %s", each.client.Context, begun.Set, begun.State, begun.Next)
-			}
-		}
+		s.showContexts(seen)
 	}
 	if at := slices.IndexFunc(seen, func(each observation) bool { return each.warning != "" }); at >= 0 {
 		_, _ = fmt.Fprintf(s.Err(), "WARNING: %s\n", cli.Plain(seen[at].warning))
+	}
+}
+
+// showContexts ends with the procedures, so that the last line is a next step.
+func (s *status) showContexts(seen []observation) {
+	for _, each := range seen {
+		s.Say(summaryOf(each, s.set))
+		for _, cause := range each.causes {
+			s.Say("  " + cause)
+		}
+		if len(each.unread) > 0 {
+			s.Say("  " + unreadLine(each.unread))
+		}
+	}
+	for _, each := range seen {
+		for _, begun := range each.unfinished {
+			s.Sayf("Unfinished in %s: %s %s.\n  Next, %s", each.client.Context, begun.Set, begun.State, begun.Next)
+		}
 	}
 }
 

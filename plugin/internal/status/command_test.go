@@ -14,7 +14,7 @@ import (
 func newCluster() *fake.Cluster {
 	c := fake.New()
 	c.On("get services", fake.Forbidden)
-	c.On("get statefulsets", fake.Forbidden)
+	c.On("get statefulsets", fake.JSON(appsv1.StatefulSetList{Items: []appsv1.StatefulSet{}}))
 	c.On("-o wide", fake.Prints("the table of kubectl\n"))
 	c.On("status --output=json", fake.Prints(`{"cluster_id":"c1"}`))
 	return c
@@ -106,7 +106,7 @@ func TestWithoutPodsNothingIsSaidToServe(t *testing.T) {
 	source := fake.StatefulSet("etcd")
 	source.Spec.Replicas = new(int32(0))
 	source.Spec.Template.Spec.InitContainers[0].Env = []corev1.EnvVar{{Name: "USHER_SET_RECORD", Value: "configmap:etcd-usher"}}
-	for want, sets := range map[string][]appsv1.StatefulSet{"get statefulsets -A": {}, "Next, run `kubectl usher delete-source": {*source}} {
+	for want, sets := range map[string][]appsv1.StatefulSet{"get statefulsets -A": {}, "Next, to delete it, follow docs/migrate-manually.md": {*source}} {
 		c := newCluster()
 		c.SetPods()
 		c.On("get statefulsets", fake.JSON(appsv1.StatefulSetList{Items: sets}))
@@ -116,4 +116,13 @@ func TestWithoutPodsNothingIsSaidToServe(t *testing.T) {
 			t.Error(done.Err)
 		}
 	}
+}
+
+func TestAFailedReadIsNotReportedAsNoProcedure(t *testing.T) {
+	c := newCluster()
+	c.On("get statefulsets", fake.Forbidden)
+	c.On("status --output=table", fake.Prints("the table\n"))
+	c.Run(t, Command, "").Expect(cli.Success, "cannot read statefulsets, so an unfinished procedure may be missing here: Error from server")
+	c.Run(t, Command, "-o json").ExpectResult(`{"ok":true,"contexts":[{"name":"west","pods":3,"ready":3,"error":null,"unread":[` +
+		`{"object":"statefulsets","error":"Error from server (Forbidden): the user lacks this permission"}]}],"cluster_id":"c1"}`)
 }

@@ -10,12 +10,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"etcd-usher/plugin/internal/etcdflags"
+	"etcd-usher/plugin/internal/pair"
 	"etcd-usher/plugin/internal/site"
 )
 
 const (
-	chartAnnotation = "etcd-usher.io/replica-count" // only charts/etcd sets it
-	bothSites       = "--from SOURCE_CONTEXT --to TARGET_CONTEXT"
 	// outdatedSuffix marks an entry of the inventory: the Secret's version, and the pods that started before its last rotation.
 	outdatedSuffix = ".outdated-pods"
 )
@@ -38,8 +37,6 @@ type setFacts struct {
 	inventory map[string]string
 	keys      map[string][]string // by Secret
 }
-
-func (f setFacts) isChart() bool { return f.set.Annotations[chartAnnotation] != "" }
 
 // mayBeMigrating is true if the set record can show a migration.
 func (f setFacts) mayBeMigrating() bool {
@@ -70,24 +67,44 @@ func one(name, state, next string) []procedure {
 }
 
 func (f setFacts) migration() []procedure {
-	isTarget, hasCluster := site.SignalName(f.set) != "", f.record["cluster-id"] != ""
-	migrate := "run `kubectl usher migrate " + bothSites + "`"
+	isTarget, hasPods := site.SignalName(f.set) != "", site.Replicas(f.set) > 0
 	switch {
 	case f.record == nil:
 		return nil
-	case f.record["moved-away"] == "true" && site.Replicas(f.set) == 0 && isTarget:
-		return one("migration", "has no members since a migration was rolled back", "uninstall its release, or "+migrate)
-	case f.record["moved-away"] == "true" && site.Replicas(f.set) == 0:
-		return one("migration", "has migrated away, and still has its old volumes", "run `kubectl usher delete-source "+bothSites+"`")
-	case isTarget && !hasCluster:
-		return one("migration", "is the target of a migration, and has not joined the source", migrate)
-	case f.record["others"] == "true" && site.Replicas(f.set) > 0: // the annotation may be from an earlier migration
-		return one("migration", "shares its cluster with another site", "if that is a migration, "+migrate+", with --back if you were rolling it back")
+	case f.record["moved-away"] == "true" && !hasPods:
+		return one("migration", "has no members, because they have migrated to another site", f.afterMigratingAway(isTarget))
+	case isTarget && f.record["cluster-id"] == "":
+		return one("migration", "is the target of a migration, and has recorded no cluster yet", "run `"+f.migrateCommand()+"`")
+	case f.record["others"] == "true" && hasPods: // the annotation may be from an earlier migration
+		return one("migration", "shares its cluster with another site",
+			"if that is a migration, repeat its `kubectl usher migrate`, with --back if you were rolling it back")
 	case isTarget && f.record["others"] == "false":
 		return one("migration", "has all members, but no upgrade reaches its pods while its values have `join`",
 			"run `kubectl usher merge-values FILE --remove join`, and upgrade the release")
 	}
 	return nil
+}
+
+// afterMigratingAway offers both steps to a target, because one that was rolled back looks like one that has migrated on.
+func (f setFacts) afterMigratingAway(isTarget bool) string {
+	deletion := "follow " + pair.ManualDeletion
+	if site.IsChart(f.set) {
+		deletion = "run `" + pair.Pair{Source: f.where, Target: f.otherSite("TARGET_CONTEXT")}.UsherCommand("delete-source") + "`"
+	}
+	if isTarget {
+		return "to migrate to it again, run `" + f.migrateCommand() + "`. To delete it, " + deletion
+	}
+	return "to delete it, " + deletion
+}
+
+// migrateCommand has this StatefulSet as its target.
+func (f setFacts) migrateCommand() string {
+	return pair.Pair{Source: f.otherSite("SOURCE_CONTEXT"), Target: f.where}.UsherCommand("migrate")
+}
+
+// otherSite has a placeholder, because a context's name exists only in the user's kubeconfig.
+func (f setFacts) otherSite(placeholder string) site.Site {
+	return site.Site{Kubectl: f.where.Kubectl.In(placeholder, ""), Set: site.DefaultSet}
 }
 
 func (f setFacts) hasOutdatedPod(secret string) bool {
@@ -143,7 +160,7 @@ func (f setFacts) hasPod(name string) bool {
 
 func (f setFacts) plaintext() (found []procedure) {
 	etcd := site.Container(&f.set.Spec.Template.Spec, "etcd")
-	if etcd == nil || !f.isChart() {
+	if etcd == nil || !site.IsChart(f.set) {
 		return nil
 	}
 	condition := map[string]string{"peer": "the members of every site have their certificates", "client": "every client uses https"}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	fake "etcd-usher/plugin/internal/commandtest"
+	"etcd-usher/plugin/internal/kubectl"
 	"etcd-usher/plugin/internal/site"
 )
 
@@ -57,12 +58,17 @@ func TestUnfinishedProcedures(t *testing.T) {
 		{func(f *setFacts) { f.inventory = map[string]string{"etcd-ca" + outdatedSuffix: "17 uid-of-etcd-0"} }, ""},
 		{rotated("etcd-auth", "gone", "password", "password.previous"), "change-password root"},
 		{rotated("etcd-auth", "gone", "password"), ""},
-		{migrating(true, 3, map[string]string{}), "usher migrate"},
+		{migrating(true, 3, map[string]string{}), "usher migrate --from SOURCE_CONTEXT --to west --to-namespace prod`"},
 		{migrating(true, 3, nil), ""},
 		{migrating(false, 3, map[string]string{"cluster-id": "c1", "others": "true"}), "usher migrate"},
 		{migrating(true, 3, map[string]string{"cluster-id": "c1", "others": "false"}), "--remove join"},
-		{migrating(false, 0, map[string]string{"cluster-id": "c1", "others": "true", "moved-away": "true"}), "delete-source"},
-		{migrating(true, 0, map[string]string{"cluster-id": "c1", "others": "true", "moved-away": "true"}), "uninstall"},
+		{migrating(false, 0, map[string]string{"cluster-id": "c1", "others": "true", "moved-away": "true"}),
+			"usher delete-source --from west --to TARGET_CONTEXT --from-namespace prod`"},
+		{func(f *setFacts) {
+			migrating(false, 0, map[string]string{"moved-away": "true"})(f)
+			f.set.Annotations = nil
+		}, "follow docs/"},
+		{migrating(true, 0, map[string]string{"cluster-id": "c1", "others": "true", "moved-away": "true"}), "to migrate to it again"},
 		{migrating(false, 0, map[string]string{"cluster-id": "c1", "others": "false"}), ""},
 		{withClaim("data-etcd-0", "16Gi"), "grow 16Gi --volume data"},
 		{withClaim("data-etcd-0", "8192Mi"), ""},
@@ -73,8 +79,8 @@ func TestUnfinishedProcedures(t *testing.T) {
 		{withPlaintext, "tls.peer.keepPlaintext=false"},
 		{func(f *setFacts) { withPlaintext(f); withRevision("old")(f) }, "rollout status"},
 	} {
-		facts := setFacts{where: site.Site{Set: "etcd"}, set: fake.StatefulSet("etcd"), pods: []corev1.Pod{fake.Pod("etcd-0")}}
-		facts.set.Annotations = map[string]string{chartAnnotation: "3"}
+		facts := setFacts{where: site.Site{Kubectl: kubectl.Client{}.In("west", "prod"), Set: "etcd"}, set: fake.StatefulSet("etcd"), pods: []corev1.Pod{fake.Pod("etcd-0")}}
+		facts.set.Annotations = map[string]string{site.ReplicaCountAnnotation: "3"}
 		facts.set.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{claimOf("data", "8Gi")}
 		test.change(&facts)
 		found := facts.unfinished()

@@ -21,8 +21,8 @@ type observation struct {
 	failure string       // why the pods are unknown; empty if they were listed
 	warning string       // about the DNS names of a migration
 
-	causes     []string // a line for each unready pod
-	unfinished []procedure
+	causes []string // a line for each unready pod
+	procedures
 }
 
 // report is the status of one etcd cluster, as an agent has printed it.
@@ -134,6 +134,15 @@ func summaryOf(seen observation, set string) string {
 	return line
 }
 
+// unreadLine quotes one error, because the others usually have the same cause. `unread` must not be empty.
+func unreadLine(unread []failedRead) string {
+	var objects []string
+	for _, each := range unread {
+		objects = append(objects, each.Object)
+	}
+	return fmt.Sprintf("cannot read %s, so an unfinished procedure may be missing here: %s", strings.Join(objects, ", "), unread[0].Error)
+}
+
 // missingNodes returns advice if the scheduler has found no free node for the first Pending pod.
 func missingNodes(pods []corev1.Pod) string {
 	at := slices.IndexFunc(pods, func(pod corev1.Pod) bool { return pod.Status.Phase == corev1.PodPending })
@@ -156,7 +165,8 @@ type contextResult struct {
 	Ready *int    `json:"ready"`
 	Error *string `json:"error"`
 
-	Unfinished []procedure `json:"unfinished,omitempty"`
+	Unfinished []procedure  `json:"unfinished,omitempty"`
+	Unread     []failedRead `json:"unread,omitempty"`
 }
 
 // resultOf is the report of the first cluster, with the contexts and the other clusters.
@@ -167,7 +177,7 @@ func resultOf(seen []observation, found reports) agent.Extended {
 		OtherClusters []json.RawMessage `json:"other_clusters,omitzero"`
 	}{OK: found.isComplete()}
 	for _, each := range seen {
-		row := contextResult{Name: each.client.Context, Error: cli.Nullable(each.failure), Unfinished: each.unfinished}
+		row := contextResult{Name: each.client.Context, Error: cli.Nullable(each.failure), Unfinished: each.unfinished, Unread: each.unread}
 		if each.failure == "" {
 			row.Pods, row.Ready = new(len(each.pods)), new(countReady(each.pods))
 		}
