@@ -18,13 +18,27 @@ static void add_hex(struct bounded_text *text, const char *before, uint64_t id)
 
 static bool has_text(const char *text) { return text != NULL && text[0] != '\0'; }
 
-static const char *live_text(const struct cluster_view *view)
+static bool another_cluster_serves(const struct join_facts *facts)
 {
+    for (size_t i = 0; i < facts->view->endpoint_count; i++) {
+        const struct endpoint_view *endpoint = &facts->view->endpoints[i];
+        if (endpoint->state == ENDPOINT_SERVING && cluster_id_differs(endpoint->cluster, join_wanted_cluster(facts)))
+            return true;
+    }
+    return false;
+}
+
+static const char *live_text(const struct join_facts *facts)
+{
+    const struct cluster_view *view = facts->view;
+
     switch (view->live) {
     case LIVE_UNREACHABLE: return "no endpoint responds";
     case LIVE_NO_QUORUM:
         if (view->access != REASON_UNKNOWN)
             return reason_sentence(view->access);
+        if (another_cluster_serves(facts))
+            return "only another cluster has served a linearizable read";
         return cluster_view_any_reachable(view) ? "an endpoint responds, but no linearizable read succeeded"
                                                 : "no endpoint responds, and some could not be checked";
     case LIVE_REACHABLE: return "the cluster has quorum";
@@ -193,7 +207,7 @@ static void add_seen(struct bounded_text *text, const struct join_facts *facts, 
         bounded_text_add_c(text,
                            "; cannot determine whether etcd is running at --local-endpoint (does its name resolve?)");
     if (facts->view != NULL) {
-        bounded_text_printf(text, "; %s%s", live_text(facts->view), facts->view->endpoint_count > 0 ? " [" : "");
+        bounded_text_printf(text, "; %s%s", live_text(facts), facts->view->endpoint_count > 0 ? " [" : "");
         message_add_endpoints(text, facts->view);
         bounded_text_add_c(text, facts->view->endpoint_count > 0 ? "]" : "");
     }

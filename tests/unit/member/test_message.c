@@ -268,6 +268,20 @@ static void unchecked_endpoints_are_distinguished_from_a_lost_quorum(void **stat
     free(bench);
 }
 
+static void the_quorum_of_another_cluster_is_not_denied(void **state)
+{
+    struct bench *bench = bench_new();
+
+    (void)state;
+    bench_with_data(bench);
+    bench_no_quorum(bench);
+    bench->view.endpoints[0].state = ENDPOINT_SERVING;
+    bench->view.endpoints[0].cluster.value = bench->facts.wal.cluster.value + 1;
+    (void)decide_and_format(bench, &details);
+    assert_contains("only another cluster has served a linearizable read [http://endpoint-1:2379: serving");
+    free(bench);
+}
+
 static void the_bootstrap_member_is_named(void **state)
 {
     struct bench *bench = bench_new();
@@ -365,6 +379,7 @@ int main(void)
         cmocka_unit_test(a_record_that_cannot_be_read),
         cmocka_unit_test(the_bootstrap_member_is_named),
         cmocka_unit_test(unchecked_endpoints_are_distinguished_from_a_lost_quorum),
+        cmocka_unit_test(the_quorum_of_another_cluster_is_not_denied),
         cmocka_unit_test(an_unresponsive_agent_port_is_named),
         cmocka_unit_test(a_misplaced_wal_and_an_unreadable_state_file),
         cmocka_unit_test(long_evidence_is_truncated),
