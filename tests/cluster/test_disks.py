@@ -9,7 +9,8 @@ from bed.disks import STALLED_MS, fast_leader_set, median_write_ms, metric, slow
 from bed.kube_api import KubeApi
 from bed.lifecycle import exit_code, start_hook, wait_until_held
 from bed.logs import messages_of
-from bed.process import strace_delay, unless_refused, wait_until
+from bed.process import strace_delay, wait_until
+from bed.status import page_of
 from bed.tls import Authority, tls_set
 from bed.waits import leader_of
 
@@ -31,6 +32,7 @@ def test_a_stalled_member_is_named_and_does_not_count(bed, running_api):
             wait_until(lambda: metric(stalled, "disk_stalled") == 1, stalled.sidecar.tail)
             assert "stalled" in stalled.probe("/readyz?verbose")[1]
             stalled.await_reason("disk-stalled")
+            assert "network" in messages_of(stalled, "disk-stalled")[0], "a network that drops large packets looks the same"
             wait_until(lambda: disk_seen_by(leader, stalled)["state"] == "stalled", "the leader's agent knows it")
             assert metric(leader, "fault_tolerance_voters") == 0
             running_api.delete(drained, 600)
@@ -96,14 +98,13 @@ def test_a_slow_learner_is_named_before_its_promotion(bed):
 def test_the_disk_of_a_learner_that_cannot_catch_up_is_named(bed):
     voter, learner = bed.set(2)
     voter.start_and_wait()
-    learner.new_life()
-    assert learner.init().returncode == 0
-    learner.start_etcd(False)
-    wait_until(lambda: unless_refused(learner.status), "the learner's etcd serves")
-    with writes_to([voter]), slow_disk(learner, 1200):
-        learner.start_sidecar()
-        wait_until(lambda: "may never catch up" in str(messages_of(learner, "disk-slow")), learner.sidecar.tail)
-    learner.wait_ready()
+    learner.wrap = ["strace", "-D", "--seccomp-bpf", *strace_delay(1200)]
+    with writes_to([voter]):
+        learner.start()
+        wait_until(lambda: "may never catch up" in str(messages_of(learner, "disk-slow")), learner.sidecar.tail, 120)
+        wait_until(lambda: disk_seen_by(voter, learner)["state"] == "slow", lambda: page_of(voter))
+        assert "has a slow disk" in page_of(voter)
+    assert len(messages_of(learner, "learner-not-started")) <= 2, "the log does not alternate between two reasons"
 
 
 @pytest.mark.slow

@@ -42,22 +42,23 @@ void disk_describe_slow(struct message *message, const struct disk_report *disk,
 }
 
 /* A learner is promoted before a window has passed, so it is judged by what its start has written. */
-bool disk_warn_about_learner(const struct iteration *iteration, const char *consequence)
+struct disk_report disk_warn_about_learner(const struct iteration *iteration, const char *consequence)
 {
     const struct disk_counters counters = disk_read_counters(iteration, deadline_in_ms(DISK_READ_MS));
-    const struct disk_report disk = disk_judge_since_start(&counters, 0);
+    struct disk_report disk = disk_judge_since_start(&counters, 0);
     struct agent_report reports[MEMBERS_MAX];
     struct message message;
     int64_t others_us;
 
     if (disk.state != DISK_SLOW && disk.fsync_us < DISK_NOTABLE_US)
-        return false;
+        return (struct disk_report){0};
     disk_read_reports(iteration, deadline_in_ms(DISK_READ_MS), reports);
     others_us = disk_slowest_other(&iteration->usher->view.list, reports, iteration->id);
-    if (disk_judge_since_start(&counters, others_us).state != DISK_SLOW)
-        return false;
+    disk = disk_judge_since_start(&counters, others_us);
+    if (disk.state != DISK_SLOW)
+        return (struct disk_report){0};
     disk_describe_slow(&message, &disk, others_us);
     message_prepend(&message, "%s: ", consequence);
     usher_warn(iteration->usher, REASON_DISK_SLOW, "DiskSlow", &message);
-    return true;
+    return disk;
 }

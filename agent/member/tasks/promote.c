@@ -15,9 +15,9 @@ enum { STATUS_MS = 1000, NOOP_AFTER_MS = 500, NOOP_EVERY_MS = 3000 };
 enum { REPORT_AFTER_MS = 5000, SOON_MS = 50, LATER_MS = 1000, APPLIED_SOON_MS = 5, LONG_MS = 20 * 1000 };
 
 struct promote_memory {
-    bool disk_was_judged;     /* before the promotion */
-    bool disk_was_named;      /* as the cause of a long wait */
-    int64_t judge_disk_at_ms; /* for that; 0 = no wait has begun */
+    bool disk_was_judged;         /* before the promotion */
+    struct disk_report slow_disk; /* the cause of a long wait; zeroed = not found slow */
+    int64_t judge_disk_at_ms;     /* for that; 0 = no wait has begun */
     struct promote_progress progress;
     struct promote_decision last;
     struct leader_watch leader;
@@ -207,12 +207,14 @@ static void name_slow_disk(struct promote_memory *memory, const struct iteration
 {
     bool is_first = memory->judge_disk_at_ms == 0;
 
-    if (memory->disk_was_named || iteration->membership != MEMBERSHIP_LEARNER || memory->last.action == PROMOTE_NOW ||
-        now_ms < memory->judge_disk_at_ms)
+    if (iteration->membership == MEMBERSHIP_VOTER)
+        memory->slow_disk = (struct disk_report){0};
+    if (memory->slow_disk.state == DISK_SLOW || iteration->membership != MEMBERSHIP_LEARNER ||
+        memory->last.action == PROMOTE_NOW || now_ms < memory->judge_disk_at_ms)
         return;
     memory->judge_disk_at_ms = now_ms + LONG_MS;
     if (!is_first)
-        memory->disk_was_named = disk_warn_about_learner(iteration, "this learner may never catch up");
+        memory->slow_disk = disk_warn_about_learner(iteration, "this learner may never catch up");
 }
 
 static void promote(struct promote_memory *memory, const struct iteration *iteration)
@@ -306,6 +308,7 @@ static void report(const void *own, struct report *out)
     const struct promote_memory *memory = own;
 
     out->promote = memory->last;
+    out->learner_disk = memory->slow_disk;
     out->is_reached = memory->reached.is_shown;
 }
 

@@ -129,6 +129,21 @@ static void an_incomplete_poll_resets_the_samples(void **state)
     }
 }
 
+static void a_short_silence_after_progress_is_no_new_reason(void **state)
+{
+    struct promote_progress progress = {0};
+    struct promote_facts facts = good();
+
+    (void)state;
+    one_behind(&facts);
+    assert_int_equal(promote_decide(&progress, &facts).reason, REASON_CATCHING_UP);
+    local_unresponsive(&facts);
+    facts.now_ms += PROMOTE_PAUSE_MS - 1;
+    assert_int_equal(promote_decide(&progress, &facts).reason, REASON_CATCHING_UP);
+    facts.now_ms++;
+    assert_int_equal(promote_decide(&progress, &facts).reason, REASON_LEARNER_NOT_STARTED);
+}
+
 /* Under steady writes, the leader is always slightly ahead. The learner must reach an earlier commit index of the
  * leader within a second. */
 static void a_learner_catches_up_under_steady_writes(void **state)
@@ -411,6 +426,7 @@ int main(void)
         cmocka_unit_test(each_row_decides),
         cmocka_unit_test(promotion_requires_two_consecutive_samples),
         cmocka_unit_test(an_incomplete_poll_resets_the_samples),
+        cmocka_unit_test(a_short_silence_after_progress_is_no_new_reason),
         cmocka_unit_test(a_learner_catches_up_under_steady_writes),
         cmocka_unit_test(reaching_the_commit_index_too_late_resets_the_samples),
         cmocka_unit_test(progress_is_reported),

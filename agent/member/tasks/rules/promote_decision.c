@@ -128,12 +128,20 @@ static void add_estimates(struct promote_decision *decision, const struct promot
         decision->eta_ms = (int64_t)((double)to_go / (double)(applied - progress->start_applied) * (double)took_ms);
 }
 
+/* During a slow database commit, etcd does not respond to a status request. */
+static bool has_just_progressed(const struct promote_progress *progress, const struct promote_facts *facts)
+{
+    return progress->has_start && facts->now_ms - progress->last_progress_at_ms < PROMOTE_PAUSE_MS;
+}
+
 static struct promote_decision decide_as_learner(struct promote_progress *progress, const struct promote_facts *facts)
 {
     if (facts->list_shows_learner != TRI_YES)
         return decided(PROMOTE_WAIT, REASON_LIST_UNREAD, PROMOTE_FAR_MS);
     if (!facts->own_answers)
-        return decided(PROMOTE_WAIT, REASON_LEARNER_NOT_STARTED, PROMOTE_FAR_MS / 2);
+        return decided(PROMOTE_WAIT,
+                       has_just_progressed(progress, facts) ? REASON_CATCHING_UP : REASON_LEARNER_NOT_STARTED,
+                       PROMOTE_FAR_MS / 2);
     if (!is_seen(facts))
         return decided(PROMOTE_WAIT, REASON_LEADER_UNSEEN, PROMOTE_FAR_MS / 2);
     take_sample(progress, facts);

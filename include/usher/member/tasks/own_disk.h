@@ -14,6 +14,6 @@ void disk_read_reports(const struct iteration *iteration, struct deadline deadli
 /* `others_us` is the slowest average fsync of the other voters; 0 = unknown. */
 void disk_describe_slow(struct message *message, const struct disk_report *disk, int64_t others_us);
 
-/* Logs a warning, and records an event, if the local learner's disk is slow, and is then true. The warning begins with
- * `consequence`. Takes at most a second. */
-bool disk_warn_about_learner(const struct iteration *iteration, const char *consequence);
+/* Logs a warning, and records an event, if the local learner's disk is slow. The warning begins with `consequence`.
+ * Returns that verdict, or else a zeroed one. Takes at most a second. */
+struct disk_report disk_warn_about_learner(const struct iteration *iteration, const char *consequence);

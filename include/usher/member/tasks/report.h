@@ -32,7 +32,8 @@ struct report {
     /* -- clusters.c -- */
     bool may_bootstrap_again; /* --bootstrap=once: only its volume prevents our member from bootstrapping again */
 
-    bool may_have_inherited_alarms; /* inherited_alarms_task.c: our member bootstrapped, and must not be ready yet */
+    bool may_have_inherited_alarms;  /* inherited_alarms_task.c: our member bootstrapped, and must not be ready yet */
+    struct disk_report learner_disk; /* promote.c: DISK_SLOW if that delays our promotion, else zeroed */
     const struct member_disks *other_disks; /* disk_task.c: as their agents report them; NULL = none */
     const struct member_nodes *other_nodes; /* nodes_task.c: likewise */
     enum reason leave;                      /* leave.c: reason of the last leave decision */

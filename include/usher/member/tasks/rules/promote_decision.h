@@ -24,6 +24,8 @@ enum {
     PROMOTE_NEAR_MS = 50,               /* our poll interval while nearly in sync */
     PROMOTE_FAR_MS = 250,               /* our poll interval while far behind */
     PROMOTE_NEAR_ENTRIES = 5000,        /* "nearly in sync": at most this many entries behind */
+    /* A silent learner that has made progress this recently is reported as catching up. It changes no decision. */
+    PROMOTE_PAUSE_MS = 10 * 1000,
     /* An operator's patience. A stall is only reported, with its duration, and changes no decision. */
     PROMOTE_STALLED_AFTER_MS = 30 * 1000,
     PROMOTE_LOAD_BYTES_PER_S = 30 * 1000 * 1000, /* three passes over a snapshot, on a disk of 100 MB/s */
