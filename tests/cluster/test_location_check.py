@@ -38,7 +38,8 @@ def test_lost_files_are_reported_and_replaced(bed, s3, deleted):
     await_location_state(pods, "incomplete")
     wait_until(lambda: all(changes(pod)["restorable_revision"] < revision for pod in pods), "no member calls the revision restorable")
     assert "incomplete: " in page_of(pods[0])
-    assert any(log_of(pod, "snapshot-missing") for pod in pods)
+    warnings = [entry for pod in pods for entry in log_of(pod, "snapshot-missing")]
+    assert "share the same directory" in str(warnings), "a directory that the pods do not share looks the same as deleted files"
 
     s3.room = None
     await_location_state(pods, "verified", revision)

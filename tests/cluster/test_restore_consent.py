@@ -18,7 +18,8 @@ def test_the_same_snapshot_after_later_writes_is_not_reported_as_restored(bed, d
     with nothing_changes(west):
         assert west.kubectl.usher(*restore).outcome == COMPLETE
         put(west.pods[0], "later")
-        assert west.kubectl.usher(*restore).outcome == (3, "restore-repeated")
+        refused = west.kubectl.usher(*restore)
+        assert refused.outcome == (3, "restore-repeated") and "--again" in refused.output and "--from-cluster" in refused.output
     assert west.kubectl.usher(*restore, "--again").outcome == COMPLETE
     assert "later" not in read_keys(west.pods[0].client)
 
