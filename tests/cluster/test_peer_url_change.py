@@ -2,11 +2,12 @@
 import json
 
 import pytest
-from bed import Writer
+from bed import Writer, call
 from bed.hosts import pod_domain_name
 from bed.logs import log_of
 from bed.members import peer_urls
-from bed.process import wait_until
+from bed.process import unless_refused, wait_until
+from bed.releases import LAST_WITH_SCRIPT, programs_of
 from bed.restore import put
 from bed.tls import Authority
 from bed.waits import assert_eventually
@@ -259,3 +260,38 @@ def test_only_an_address_that_the_peer_certificate_covers_is_registered(bed):
     restart_with(pod, covered)
     wait_until(lambda: log_of(pod, "url-corrected"), "the update")
     assert peer_urls(bed, pod) == [covered]
+
+
+def register(through, member_id, url):
+    """`etcdctl member update`, repeated during an election."""
+    update = {"ID": str(member_id), "peerURLs": [url]}
+    wait_until(lambda: unless_refused(lambda: call(through.client, "/v3/cluster/member/update", update)), f"{url} is registered")
+
+
+@pytest.mark.slow
+def test_wrong_urls_that_all_members_have_registered_are_repaired_in_an_upgrade(bed, hosts):
+    """The advice in the changelog. Agents of 0.3.0 register such URLs, and the members then last only as long as their connections."""
+    pods = hosts.as_in_kubernetes(bed.set(3, leave="asked"))
+    for pod in pods:
+        pod.programs = programs_of(LAST_WITH_SCRIPT)
+    before = peer_urls(bed, bed.grow(pods)[0])
+    ids = {pod.name: pod.member_id for pod in pods}
+    wrong = [f"http://{pod_domain_name(pod)}:2379" for pod in pods]
+    for pod, url in reversed(list(zip(pods, wrong))):
+        restart_with(pod, url)
+        pod.wait_ready()
+    for pod, url in zip(pods, wrong):  # their agents do the same, but each waits until it leads or another one has confirmed
+        register(pods[0], ids[pod.name], url)
+    assert peer_urls(bed, pods[0]) == wrong
+
+    for pod in reversed(pods):
+        pod.programs = None
+        restart_with(pod, pod.peer)
+        register(pods[1] if pod is pods[0] else pods[0], ids[pod.name], pod.peer)
+        pod.wait_ready()
+    assert peer_urls(bed, pods[0]) == before
+    for pod in pods:
+        pod.kill()
+    for pod in pods:
+        pod.start()
+    bed.check(pods)
