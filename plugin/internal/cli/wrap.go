@@ -59,7 +59,7 @@ func unbreakablePieces(line string) []string {
 		switch last := len(pieces) - 1; {
 		case last >= 0 && strings.Count(pieces[last], "`")%2 == 1:
 			pieces[last] += " " + word
-		case slices.Contains(programs, word):
+		case slices.Contains(programs, word) && (at == 0 || words[at-1] != "the"): // not as in "the kubectl context"
 			return append(pieces, strings.Join(words[at:], " "))
 		default:
 			pieces = append(pieces, word)

@@ -27,6 +27,8 @@ func TestWrapBreaksOnlyProse(t *testing.T) {
 			"kubectl usher: the volumes of the source\n  still hold the data of its members\nSee it."},
 		"backticks": {"", "to finish the migration, run `mv a.yaml values.yaml`, and wait", 40,
 			"to finish the migration, run\n  `mv a.yaml values.yaml`, and wait"},
+		"a program as a noun": {"", "pass the kubectl contexts of the source and the target", 40,
+			"pass the kubectl contexts of the source\n  and the target"},
 		"a final command": {"", "Nothing was changed. Run: helm upgrade etcd charts/etcd -f values.yaml --wait", 40,
 			"Nothing was changed. Run:\n  helm upgrade etcd charts/etcd -f values.yaml --wait"},
 	} {
