@@ -14,6 +14,7 @@ from mixed_volumes import REPLAYING_VERSIONS, copy_wal, stated_loss
 pytestmark = [pytest.mark.slow, pytest.mark.every_version]
 
 LATE_KEYS = {f"late-{number}" for number in range(150)} | {"last", "last-flushed"}
+LOSSES = (len(LATE_KEYS), len(LATE_KEYS) + 1)  # the old database may also lack "early-flushed" (put_on_disk)
 
 
 def back_off(pod):
@@ -113,11 +114,11 @@ def test_without_a_replay_the_loss_is_stated_before_the_advised_restore(bed, dep
     await_entry(pod, "data-damaged-wait")
     assert west.kubectl.usher("rescue", "--yes").outcome[0] == 3
     code, output = run(west, pod, "replay-wal")
-    assert code == 3 and stated_loss(output) == len(LATE_KEYS) and "--from-volume" in output, output
+    assert code == 3 and stated_loss(output) in LOSSES and "--from-volume" in output, output
 
     file = bed.folder / "saved.db"
     code, output = run(west, pod, "snapshot", file, "--from-volume")
-    assert code == 0 and stated_loss(output) == len(LATE_KEYS), output
+    assert code == 0 and stated_loss(output) in LOSSES, output
     refused = west.kubectl.usher("restore", "--from", file, "--yes")
     assert refused.outcome == (3, "rescue-unread") and "--allow-older" in refused.output
     assert west.kubectl.usher("restore", "--from", file, "--allow-older", "--yes").outcome == COMPLETE
@@ -141,7 +142,7 @@ def test_a_rescue_counts_the_writes_that_only_the_wal_has(bed, deploy):
     assert "intact" not in json.dumps(await_entry(pod, "etcd-ends"))
     unconfirmed = west.kubectl.usher("rescue")
     assert unconfirmed.outcome == (2, "restore-checked"), unconfirmed.output
-    assert stated_loss(" ".join(unconfirmed.output.split())) == len(LATE_KEYS), unconfirmed.output
+    assert stated_loss(" ".join(unconfirmed.output.split())) in LOSSES, unconfirmed.output
     pod.etcd_flags = []
     west.wait_ready()
     assert LATE_KEYS <= read_keys(pod.client)

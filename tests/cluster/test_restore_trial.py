@@ -12,7 +12,7 @@ from bed.grpc_port import serve_only_grpc
 from bed.logs import log_of
 from bed.process import wait_until
 from bed.releases import programs_of
-from bed.restore import COMPLETE, Cluster, archives_of, assert_replaced, put, save_snapshot, staged_files
+from bed.restore import COMPLETE, Cluster, archives_of, assert_replaced, put, put_on_disk, save_snapshot, staged_files
 from bed.restore_steps import assert_old_cluster_continues, start_with_snapshot
 from bed.tls import Authority, tls_set
 
@@ -139,8 +139,7 @@ def test_a_user_without_the_root_role_fails_the_trial(bed, password_file, deploy
     west = deploy(pods).start()
     call(pods[0].client, "/v3/auth/user/add", {"name": "agent", "password": "secret"}, timeout=20)
     enable_auth(pods[0], "of-root")
-    put(pods[0], "flushed")
-    wait_until(lambda: b"flushed" in (pods[0].data / "member/snap/db").read_bytes(), "the users are on the disk")
+    put_on_disk(pods, "after-the-users")
     snapshot = bed.folder / "snapshot.db"
     wait_until(lambda: west.exec(pods[0], "snapshot", snapshot, "--from-volume").returncode == 0, "a copy", every=1)
     call(pods[0].client, "/v3/auth/user/grant", {"user": "agent", "role": "root"}, timeout=20)

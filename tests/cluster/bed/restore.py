@@ -32,7 +32,9 @@ def put(pod, key):
 
 
 def put_on_disk(pods, key):
-    """Returns when the write is in the database file of every pod. etcd commits in batches, and a second batch begins when the first is complete."""
+    """Returns when the write is in the database file of every pod. etcd commits in batches, and a second batch begins when the first is complete.
+
+    That second batch has the key "KEY-flushed", whose revision is returned. Its commit may still be incomplete."""
     for written in (key, f"{key}-flushed"):
         revision = put(pods[0], written)
         wait_until(lambda: all(written.encode() in (pod.data / "member/snap/db").read_bytes() for pod in pods), f"{written} is on every disk")
