@@ -186,8 +186,7 @@ static void report(const void *own, struct report *out)
 {
     const struct disk_memory *memory = own;
 
-    /* A learner whose disk is very slow responds to too few polls to fill a window. */
-    out->status.disk = out->learner_disk.state == DISK_SLOW ? out->learner_disk : memory->published;
+    out->status.disk = memory->published;
     out->disk_warning = &memory->warning;
     out->other_disks = &memory->others;
 }

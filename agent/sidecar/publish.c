@@ -269,6 +269,12 @@ static void take_survey(const struct report *report, struct published_member *ro
     }
 }
 
+/* A learner whose disk is very slow responds to too few polls for a verdict of the disk task. */
+static struct disk_report own_disk(const struct report *report)
+{
+    return report->learner_disk.state == DISK_SLOW ? report->learner_disk : report->status.disk;
+}
+
 static void update_disk(const struct sidecar *sidecar, struct published_member *row, int64_t now_ms)
 {
     const struct member_disks *others = sidecar->report.other_disks;
@@ -279,7 +285,7 @@ static void update_disk(const struct sidecar *sidecar, struct published_member *
         if (member_id_equals(others->of[i].id, row->id))
             row->disk = others->of[i].disk;
     if (member_id_equals(row->id, sidecar->iteration.id)) {
-        row->disk = sidecar->report.status.disk;
+        row->disk = own_disk(&sidecar->report);
         row->disk_at_ms = now_ms;
     }
 }
@@ -329,6 +335,7 @@ static void fill_reports(const struct sidecar *sidecar, struct published_status 
     const struct report *report = &sidecar->report;
 
     out->tasks = report->status;
+    out->tasks.disk = own_disk(report);
     (void)add_warning(out, report->other_cluster_warning);
     (void)add_warning(out, report->damage_warning);
     (void)add_warning(out, report->scale_down_warning);
