@@ -245,13 +245,18 @@ void progress_promote(const struct iteration *iteration, const struct leader_wat
 /* --- reachability --- */
 enum { REACH_MS = 1000, FAR_MS = 100 };
 
-/* Several members may share an address, behind NAT or on one machine. Its connection counts for the first of them. */
+/* Several members may share an address, behind NAT or on one machine. Its connection counts for one of them: the first
+ * whose gauge is set, because that voter has a connection anyway, or else the first. */
 static bool has_address_of_another(const struct member_poll *member_poll, size_t at)
 {
-    for (size_t i = 1; i < at; i++)
-        if (memcmp(member_poll->queries[i].metrics.address, member_poll->queries[at].metrics.address,
-                   TCP_ADDRESS_BYTES) == 0)
+    const struct peer_metrics *voter = &member_poll->queries[at].metrics;
+
+    for (size_t i = 1; i < member_poll->count; i++) {
+        const struct peer_metrics *other = &member_poll->queries[i].metrics;
+        bool comes_first = other->shows_connected == voter->shows_connected ? i < at : other->shows_connected;
+        if (comes_first && memcmp(other->address, voter->address, TCP_ADDRESS_BYTES) == 0)
             return true;
+    }
     return false;
 }
 
@@ -314,7 +319,7 @@ static void note_denied(struct reached *reached, const struct reached_facts *fac
 {
     reached->denied_count = 0;
     for (size_t i = 0; i < facts->voter_count; i++)
-        if (facts->voters[i].is_up == TRI_NO)
+        if (reached_is_denied(&facts->voters[i]))
             reached->denied[reached->denied_count++] = facts->voters[i].id;
 }
 

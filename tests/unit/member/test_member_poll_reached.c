@@ -198,14 +198,26 @@ static void a_voters_connection_to_our_peer_port_shortens_the_proof(void **state
     assert_int_equal(proof_ms(1), 250);
 }
 
-static void a_connection_from_a_shared_address_counts_for_the_first_voter(void **state)
+/* With five voters, counting it for both would prove what only one of them has shown. */
+static void a_connection_from_a_shared_address_counts_for_one_voter(void **state)
 {
+    static const struct {
+        bool shows_connected[2];
+        uint64_t denied;
+    } rows[] = {{{false, true}, 2}, {{true, false}, 3}, {{false, false}, 3}};
+
     (void)state;
     caller = metrics[2].address[0] = metrics[1].address[0];
-    metrics[1].shows_connected = false;
-    assert_int_equal(proof_ms(1), 250);
-    metrics[1].shows_connected = true;
-    assert_int_equal(proof_ms(1), 1);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        reached = (struct reached){0};
+        metrics[1].shows_connected = rows[i].shows_connected[0];
+        metrics[2].shows_connected = rows[i].shows_connected[1];
+        assert_int_equal(ask(1), TRI_NO);
+        fake.jumped_ms += REACHED_HELD_MS;
+        assert_int_equal(ask(1), TRI_YES);
+        assert_int_equal(reached.denied_count, 1);
+        assert_int_equal(reached.denied[0].value, rows[i].denied);
+    }
 }
 
 static void voters_without_a_connection_are_named(void **state)
@@ -277,7 +289,7 @@ int main(void)
         TEST(distant_voters_and_those_of_another_set_may_hang),
         TEST(a_voter_on_this_machine_cannot_hang_on_our_url),
         TEST(a_voters_connection_to_our_peer_port_shortens_the_proof),
-        TEST(a_connection_from_a_shared_address_counts_for_the_first_voter),
+        TEST(a_connection_from_a_shared_address_counts_for_one_voter),
         TEST(voters_without_a_connection_are_named),
         TEST(an_unresponsive_voter_reports_no_failure),
         TEST(the_message_has_the_counts_and_our_own_probe),

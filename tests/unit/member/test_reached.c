@@ -128,9 +128,22 @@ static void a_held_connection_proves_reachability_without_waiting(void **state)
             verdict = reached_judge(&watch, &facts);
         if (verdict != voter_rows[i].verdict)
             fail_msg("%s: %d", voter_rows[i].name, (int)verdict);
-        facts.voters[0].is_up = TRI_NO; /* the voter's metric overrides any held connection */
+        facts.voters[0].is_up = TRI_NO; /* the voter's metric overrides a recent connection */
         assert_int_equal(reached_judge(&watch, &facts), TRI_NO);
     }
+}
+
+static void a_lasting_connection_overrides_a_cleared_metric(void **state)
+{
+    struct reached_facts facts = {.target = {OURS}, .voter_count = 2, .now_ms = 1000};
+    struct reached_watch watch = {0};
+
+    (void)state;
+    facts.voters[0] = (struct reached_voter){.id = {1}, .is_up = TRI_NO, .held_ms = 11999};
+    facts.voters[1] = (struct reached_voter){.id = {2}, .is_up = TRI_UNKNOWN};
+    assert_int_equal(reached_judge(&watch, &facts), TRI_NO);
+    facts.voters[0].held_ms = 12000;
+    assert_int_equal(reached_judge(&watch, &facts), TRI_YES);
 }
 
 /* The first response needed a new connection, so it took two round trips. */
@@ -201,6 +214,7 @@ int main(void)
         cmocka_unit_test(a_cleared_metric_resets_the_timer),
         cmocka_unit_test(a_long_gap_or_another_target_resets_the_watch),
         cmocka_unit_test(a_held_connection_proves_reachability_without_waiting),
+        cmocka_unit_test(a_lasting_connection_overrides_a_cleared_metric),
         cmocka_unit_test(the_shortest_response_time_is_used),
         cmocka_unit_test(each_voter_has_its_own_timer),
         cmocka_unit_test(a_gap_of_over_five_seconds_resets_the_watch),

@@ -9,6 +9,11 @@ enum { DIAL_MS = 1500, ELECTION_ROUND_TRIPS = 10 };
 
 size_t reached_needed(size_t other_voters) { return quorum_size(other_voters + 1) - 1; }
 
+bool reached_is_denied(const struct reached_voter *voter)
+{
+    return voter->is_up == TRI_NO && voter->held_ms < REACHED_HELD_MS;
+}
+
 static struct reached_up follow(const struct reached_watch *watch, const struct reached_voter *voter, int64_t now_ms)
 {
     struct reached_up up = {voter->id, now_ms, voter->response_ms};
@@ -51,8 +56,8 @@ enum tri reached_judge(struct reached_watch *watch, const struct reached_facts *
     }
     for (size_t i = 0; i < facts->voter_count; i++) {
         const struct reached_voter *voter = &facts->voters[i];
-        denied += voter->is_up == TRI_NO ? 1 : 0;
-        if (voter->is_up != TRI_YES)
+        denied += reached_is_denied(voter) ? 1 : 0;
+        if (voter->is_up == TRI_UNKNOWN || reached_is_denied(voter))
             continue;
         next.up[next.up_count] = follow(watch, voter, now_ms);
         reached += reaches(facts, voter, &next.up[next.up_count++]) ? 1 : 0;

@@ -10,6 +10,10 @@
  * second plus an election timeout, and the gauge stays set for that long. That is ruled out if the voter is seen to
  * hold a connection to the member's peer port.
  *
+ * The gauge can stay 0 although the voter is connected: a message to the member's previous address can time out after
+ * the streams are up again, and only a new stream sets the gauge. So a connection that the voter has held for long
+ * overrides it.
+ *
  * The gauge also stays set if the URL leads to an HTTP server that is no peer port. Seeing that takes seconds
  * (cluster/peer_dials.h), so it is checked only after a change of the URL. */
 #pragma once
@@ -20,6 +24,9 @@ enum {
     /* How long the gauge must stay set if a dial fails at once: etcd dials again after a fixed 100 ms. Also covers a
      * handshake that rejects a certificate. */
     REACHED_STEADY_MS = 250,
+    /* How long a connection must last to override the gauge: etcd ends a TLS handshake that hangs after a fixed 10 s.
+     */
+    REACHED_HELD_MS = 12 * 1000,
     REACHED_GAP_MS = 5000, /* a few of our polls; a longer gap between two reads resets the watch */
     /* If the needed voters cannot be queried and none reports a failure, assume reachability after this time. It
      * depends on our own polls, several of which must have failed. */
@@ -53,11 +60,14 @@ struct reached_watch {
     struct reached_up {
         struct member_id id;
         int64_t since_ms, response_ms; /* response_ms: the shortest response time */
-    } up[MEMBERS_MAX];                 /* the voters whose gauge was set in every read since since_ms */
+    } up[MEMBERS_MAX];                 /* the voters that were connected in every read since since_ms */
 };
 
 /* Returns how many other voters must reach a member so that, with it as a voter, they form a quorum. */
 size_t reached_needed(size_t other_voters);
+
+/* True if the voter reports the member as disconnected, and no lasting connection contradicts it. */
+bool reached_is_denied(const struct reached_voter *voter);
 
 /* Evaluates one read. TRI_YES: enough voters reach the member. TRI_NO: too few do, and at least one reports it as
  * disconnected. TRI_UNKNOWN: undecided so far. */
