@@ -341,7 +341,14 @@ class Lab:
         """For a failed test: the ends of all logs, and what the cluster says."""
         questions = (("get", "pods,pvc,nodes", "-A", "-o", "wide"), ("get", "events", "-A"))
         said = [self.kubectl(*question, check=False, limit=20) for question in questions]
-        return "\n".join([*(machine.tails() for machine in self.machines()), *said])
+        return "\n".join([*(machine.tails() for machine in self.machines()), *said, *self._pod_logs()])
+
+    def _pod_logs(self):
+        """Only the agent's log says why a pod is not ready, and only another member's etcd log may say what caused it."""
+        template = "{range .items[*]}{.metadata.namespace}/{.metadata.name} {end}"
+        pods = [word.split("/") for word in self.kubectl("get", "pods", "-A", "-o", f"jsonpath={template}", check=False, limit=20).split()]
+        return [self.kubectl("logs", "-n", *pod, "--all-containers", "--prefix", "--ignore-errors", "--tail=40", check=False, limit=20)
+                for pod in pods if len(pod) == 2]
 
 
 def connect(one, other):
