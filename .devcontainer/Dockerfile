@@ -1,7 +1,7 @@
 # The development container. Its build context is the root of the repository.
 # Not the slim image: that one discards man pages, which the tests of the Debian package look for.
 ARG BASE=debian:bookworm
-ARG GO_IMAGE=golang:1.26-bookworm
+ARG GO_IMAGE=golang:1.27-bookworm
 FROM ${GO_IMAGE} AS go
 
 FROM ${BASE}

@@ -1,3 +1,3 @@
 module etcd-usher/charts
 
-go 1.26.0
+go 1.27.0

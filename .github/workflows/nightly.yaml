@@ -33,7 +33,7 @@ jobs:
     timeout-minutes: 240 # a part first builds the tools that it needs
     # The tests need Debian 12's packages. .github/prepare-container explains the options and the volume.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --cgroupns=host --shm-size=4g
       volumes: ["/lib/modules:/lib/modules:ro"]
     steps:
@@ -57,7 +57,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --cgroupns=host --shm-size=4g
       volumes: ["/lib/modules:/lib/modules:ro"]
     env:
@@ -77,7 +77,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init --cap-add SYS_PTRACE # for LeakSanitizer
     env:
       CORPUS_KEY: fuzz-corpus-${{ github.run_id }}-${{ github.run_attempt }} # a cache entry cannot be overwritten
@@ -110,7 +110,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --cgroupns=host --shm-size=4g
       volumes: ["/lib/modules:/lib/modules:ro"]
     steps:

@@ -11,7 +11,7 @@ jobs:
     timeout-minutes: 90
     # The tests need Debian 12's packages. .github/prepare-container explains the options and the volume.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --cgroupns=host --shm-size=4g
       volumes: ["/lib/modules:/lib/modules:ro"]
     steps:

@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     # The Debian package must link against Debian 12's libraries.
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     permissions:
       contents: write # the GitHub release
       packages: write # the image and the charts
@@ -44,7 +44,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     # The site is built with Debian 12's mkdocs.
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     steps:
       - uses: actions/checkout@v7
         with:

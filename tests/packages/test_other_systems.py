@@ -19,7 +19,7 @@ class System:
         shutil.copytree(ROOT / "plugin", self.checkout / "plugin", symlinks=True)
         self.link(*TOOLS)
         self.script("uname", "echo Linux")
-        self.script("go", "echo go1.26.0")
+        self.script("go", "echo go1.27.0")
 
     def link(self, *names):
         for name in names:
@@ -143,11 +143,11 @@ def test_debian_without_root_gets_the_command(debian):
     assert done.returncode == 1 and "sudo apt-get install -y --no-install-recommends strace\n" in done.stderr
 
 
-@pytest.mark.parametrize("go, warns", [("echo go1.19.8", True), ("echo go1.25.4", True), ("exit 127", True), ("echo go1.26.0", False), ("echo go1.30", False)])
+@pytest.mark.parametrize("go, warns", [("echo go1.19.8", True), ("echo go1.26.8", True), ("exit 127", True), ("echo go1.27.0", False), ("echo go1.30", False)])
 def test_an_old_go_is_a_warning(debian, go, warns):
     debian.script("go", go)
     done = debian.deps("go")
-    assert done.returncode == 0 and ("needs Go 1.26" in done.stderr) == warns
+    assert done.returncode == 0 and ("needs Go 1.27" in done.stderr) == warns
 
 
 @pytest.mark.parametrize("arguments", [(), ("everything",), ("build", "--help"), ("--unless-debian",)])

@@ -12,7 +12,7 @@ from bed.process import wait_until
 TOOLS = "sh cat chmod dirname find ln mkdir mktemp mv readlink rm sleep touch".split()
 # It turns main.go into a shell script. The commands in the file `meanwhile` run during a build.
 GO = """#!/bin/sh
-[ "$1" = build ] || { echo go1.26.0; exit; }
+[ "$1" = build ] || { echo go1.27.0; exit; }
 echo 'go: downloading'
 cat >/dev/null
 echo build >>"$HOME/builds"
@@ -138,7 +138,7 @@ def test_a_copy_of_the_launcher_says_what_to_copy_instead(checkout):
 def test_without_go_it_says_what_to_install(checkout):
     checkout.remove_go()
     code, out, err = checkout.run()
-    assert (code, out) == (1, "") and "needs Go 1.26 or later" in err
+    assert (code, out) == (1, "") and "needs Go 1.27 or later" in err
 
 
 def test_after_a_failed_build_the_outdated_program_does_not_run(checkout):
