@@ -112,10 +112,9 @@ func (a Agent) showOlderText(ctx context.Context, request Request) (text string,
 
 // currentLine returns what a current agent prints on standard error in place of this line.
 func currentLine(line string) (string, bool) {
-	const reachFlag = "--reach="
-	switch at := strings.LastIndex(line, reachFlag); {
-	case at >= 0 && strings.HasPrefix(line, "Our peer port is open"):
-		return string(encode(map[string]any{"reach": line[at+len(reachFlag):]})), true
+	switch _, reach, hasReach := strings.CutLast(line, "--reach="); {
+	case hasReach && strings.HasPrefix(line, "Our peer port is open"):
+		return string(encode(map[string]any{"reach": reach})), true
 	case strings.HasPrefix(line, "Nothing stops the move"), strings.HasPrefix(line, "To mend before the move"):
 		return "", false
 	}

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"etcd-usher/plugin/internal/cli"
 	fake "etcd-usher/plugin/internal/commandtest"
@@ -22,7 +21,7 @@ func asksFor(name string) fake.Reply {
 }
 
 func record(version, permits string) fake.Reply {
-	return fake.JSON(corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{ResourceVersion: version}, Data: map[string]string{"permit": permits}})
+	return fake.JSON(corev1.ConfigMap{ResourceVersion: version, Data: map[string]string{"permit": permits}})
 }
 
 // write is the change of the set record. `permits` is JSON.

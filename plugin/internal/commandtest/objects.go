@@ -44,8 +44,8 @@ func Pods(pods ...corev1.Pod) Reply {
 func Pod(name string, changes ...func(*corev1.Pod)) corev1.Pod {
 	owner := metav1.OwnerReference{Kind: "StatefulSet", Name: name[:strings.LastIndex(name, "-")]}
 	pod := corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID("uid-of-" + name), OwnerReferences: []metav1.OwnerReference{owner}},
-		Spec:       podSpec(),
+		Name: name, UID: types.UID("uid-of-" + name), OwnerReferences: []metav1.OwnerReference{owner},
+		Spec: podSpec(),
 		Status: corev1.PodStatus{
 			Phase:      corev1.PodRunning,
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
@@ -75,12 +75,12 @@ func WithoutAgent(pod *corev1.Pod) { pod.Spec.InitContainers = nil }
 // StatefulSet returns one with three replicas, the agent, and the volume claim template "data".
 func StatefulSet(name string) *appsv1.StatefulSet {
 	return &appsv1.StatefulSet{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "apps/v1", Kind: "StatefulSet"},
-		ObjectMeta: metav1.ObjectMeta{Name: name},
+		APIVersion: "apps/v1", Kind: "StatefulSet",
+		Name: name,
 		Spec: appsv1.StatefulSetSpec{
 			Replicas:             new(int32(3)),
 			Template:             corev1.PodTemplateSpec{Spec: podSpec()},
-			VolumeClaimTemplates: []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data"}}},
+			VolumeClaimTemplates: []corev1.PersistentVolumeClaim{{Name: "data"}},
 		},
 	}
 }

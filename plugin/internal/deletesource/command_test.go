@@ -9,7 +9,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/commandtest"
@@ -26,11 +25,11 @@ const (
 var generated = map[string]string{managerLabel: "etcd-usher"}
 
 func record(data map[string]string) commandtest.Reply {
-	return commandtest.JSON(corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "etcd-usher", Namespace: "prod"}, Data: data})
+	return commandtest.JSON(corev1.ConfigMap{Name: "etcd-usher", Namespace: "prod", Data: data})
 }
 
 func claim(name, component string) corev1.PersistentVolumeClaim {
-	return corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"app.kubernetes.io/component": component}}}
+	return corev1.PersistentVolumeClaim{Name: name, Labels: map[string]string{"app.kubernetes.io/component": component}}
 }
 
 func sourceSet(change func(*appsv1.StatefulSet)) commandtest.Reply {
@@ -62,10 +61,10 @@ func migrated() *commandtest.Cluster {
 	c.On("get configmap etcd-b-usher", record(map[string]string{"cluster-id": "c1"}))
 	c.On("get configmap etcd-usher", record(map[string]string{"cluster-id": "c1", "moved-away": "true"}))
 	c.On("get configmap etcd-secrets", commandtest.JSON(corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Labels: generated}, Data: map[string]string{"etcd-ca": "the bundle"}}))
+		Labels: generated, Data: map[string]string{"etcd-ca": "the bundle"}}))
 	c.On("get secret etcd-ca", commandtest.JSON(corev1.Secret{}))
 	c.On("get secret etcd-auth", commandtest.JSON(corev1.Secret{})) // the user's own
-	c.On("get secret etcd-peer-tls", commandtest.JSON(corev1.Secret{ObjectMeta: metav1.ObjectMeta{Labels: generated}}))
+	c.On("get secret etcd-peer-tls", commandtest.JSON(corev1.Secret{Labels: generated}))
 	c.On("get secret etcd-users", commandtest.JSON(corev1.Secret{Data: map[string][]byte{"users.json": []byte("{}")}}))
 	c.On("get serviceaccount etcd", commandtest.JSON(corev1.ServiceAccount{})) // likewise
 	c.On("get networkpolicy", commandtest.Prints("{}"))
@@ -130,8 +129,8 @@ func TestNothingIsDeletedUnlessTheSourceHasMigratedToARunningTarget(t *testing.T
 		return func(c *commandtest.Cluster) { c.On("get statefulset etcd", sourceSet(change)) }
 	}
 	reader := commandtest.Pod("reader-0", func(pod *corev1.Pod) {
-		pod.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{
-			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-etcd-0"}}}}
+		pod.Spec.Volumes = []corev1.Volume{{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-etcd-0"}}}
 	})
 	for want, change := range map[string]func(*commandtest.Cluster){
 		"has 2 replicas":          withSet(func(set *appsv1.StatefulSet) { set.Spec.Replicas = new(int32(2)) }),
@@ -195,7 +194,7 @@ func TestOnlyAReleaseOfItsOwnIsUninstalled(t *testing.T) {
 
 func TestASecretThatAPodUsesStays(t *testing.T) {
 	usesCA := func(pod *corev1.Pod) {
-		pod.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "etcd-ca"}}}}
+		pod.Spec.Volumes = []corev1.Volume{{Secret: &corev1.SecretVolumeSource{SecretName: "etcd-ca"}}}
 	}
 	c := migrated()
 	withSourcePods(c, commandtest.Pod("etcd-b-0", usesCA))

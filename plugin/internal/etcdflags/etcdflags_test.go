@@ -60,7 +60,7 @@ func TestTheLastDefinitionOfASettingCounts(t *testing.T) {
 
 func TestOnlyConfigMapsAreImported(t *testing.T) {
 	configMap := func(name string) corev1.EnvFromSource {
-		return corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}}
+		return corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{Name: name}}
 	}
 	container := &corev1.Container{EnvFrom: []corev1.EnvFromSource{configMap("b"), {SecretRef: &corev1.SecretEnvSource{}}, configMap("a")}}
 	if got := ConfigMapNames(container); !slices.Equal(got, []string{"b", "a"}) {

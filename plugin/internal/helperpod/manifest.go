@@ -34,8 +34,8 @@ func FromTemplate(set string, template *corev1.PodTemplateSpec) (*corev1.Pod, er
 		return nil, fmt.Errorf("the pod template of %s has no container \"%s\"", set, site.SidecarContainer)
 	}
 	return &corev1.Pod{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
-		ObjectMeta: metav1.ObjectMeta{Name: Name(set), Labels: template.Labels, Annotations: meshAnnotations(template.Annotations)},
+		APIVersion: "v1", Kind: "Pod",
+		Name: Name(set), Labels: template.Labels, Annotations: meshAnnotations(template.Annotations),
 		Spec: corev1.PodSpec{
 			RestartPolicy:         corev1.RestartPolicyNever,
 			ActiveDeadlineSeconds: new(int64(lifetimeSeconds)),
@@ -112,7 +112,7 @@ func firstMember(set *appsv1.StatefulSet) string { return set.Name + "-0" }
 func withoutClaims(volumes []corev1.Volume, claims []corev1.PersistentVolumeClaim) []corev1.Volume {
 	for _, claim := range claims {
 		volumes = slices.DeleteFunc(volumes, func(volume corev1.Volume) bool { return volume.Name == claim.Name })
-		volumes = append(volumes, corev1.Volume{Name: claim.Name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+		volumes = append(volumes, corev1.Volume{Name: claim.Name, EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	}
 	return volumes
 }

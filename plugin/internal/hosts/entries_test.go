@@ -7,7 +7,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"etcd-usher/plugin/internal/names"
 	"etcd-usher/plugin/internal/site"
@@ -15,7 +14,7 @@ import (
 
 // newSet returns the StatefulSet prod/db, whose agent advertises this peer URL.
 func newSet(replicas int32, peerURL string) *appsv1.StatefulSet {
-	set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: "db", Namespace: "prod"}}
+	set := &appsv1.StatefulSet{Name: "db", Namespace: "prod"}
 	set.Spec.Replicas, set.Spec.ServiceName = &replicas, "peers"
 	set.Spec.Template.Spec.InitContainers = []corev1.Container{
 		{Name: site.SidecarContainer, Env: []corev1.EnvVar{{Name: "USHER_PEER_URL", Value: peerURL}}},

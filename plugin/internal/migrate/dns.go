@@ -97,8 +97,8 @@ func (m *migration) leaveNames(ctx context.Context) {
 
 func unmaintainedEvent(set *appsv1.StatefulSet, warning string, now time.Time) *corev1.Event {
 	return &corev1.Event{
-		TypeMeta:       metav1.TypeMeta{APIVersion: "v1", Kind: "Event"},
-		ObjectMeta:     metav1.ObjectMeta{GenerateName: set.Name + "."},
+		APIVersion: "v1", Kind: "Event",
+		GenerateName:   set.Name + ".",
 		InvolvedObject: corev1.ObjectReference{APIVersion: "apps/v1", Kind: "StatefulSet", Name: set.Name, Namespace: set.Namespace, UID: set.UID},
 		Type:           corev1.EventTypeWarning,
 		Reason:         "MigrationNamesUnmaintained",

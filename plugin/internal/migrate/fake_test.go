@@ -14,7 +14,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/command"
@@ -55,7 +54,7 @@ func newCluster(answers ...string) *fakeCluster {
 }
 
 func (f *fakeCluster) addConfigMap(name string, data map[string]string) {
-	f.configMaps = append(f.configMaps, corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name, UID: "record-uid"}, Data: data})
+	f.configMaps = append(f.configMaps, corev1.ConfigMap{Name: name, UID: "record-uid", Data: data})
 }
 
 // answer is a step whose member is a1.

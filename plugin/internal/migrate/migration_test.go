@@ -86,7 +86,7 @@ func TestAMissingSecretIsNamedBeforeThePodsWaitForIt(t *testing.T) {
 	f := newCluster(answer(stepScaleGaining, 2), answer(stepSwitchClients, 0))
 	withSignal(f.target)
 	for _, secret := range []corev1.SecretVolumeSource{{SecretName: "new-auth"}, {SecretName: "backups", Optional: new(true)}} {
-		f.target.Spec.Template.Spec.Volumes = append(f.target.Spec.Template.Spec.Volumes, corev1.Volume{VolumeSource: corev1.VolumeSource{Secret: &secret}})
+		f.target.Spec.Template.Spec.Volumes = append(f.target.Spec.Template.Spec.Volumes, corev1.Volume{Secret: &secret})
 	}
 	err := f.migrate(t)
 	if said := f.warnings.String(); err != nil || !strings.Contains(said, "the Secret new-auth does not exist") || strings.Contains(said, "backups") {
@@ -256,7 +256,7 @@ func TestTheChecksDoNotPassIfTheSourcePodsCannotBeListed(t *testing.T) {
 func TestAnUnreadableImportPreventsAnUnencryptedSnapshot(t *testing.T) {
 	f := newCluster(answer(stepPrepare, 0))
 	f.options.snapshot = ""
-	secret := &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "backup"}}
+	secret := &corev1.SecretEnvSource{Name: "backup"}
 	f.source.Spec.Template.Spec.InitContainers[0].EnvFrom = []corev1.EnvFromSource{{SecretRef: secret}}
 	f.failCalls("get secret backup", exitWith(1, "Error from server (Forbidden)"))
 	f.expect(t, cli.Refused)

@@ -9,9 +9,9 @@ import (
 
 // newSet returns a StatefulSet with the agent, and with a claim "data".
 func newSet(name string, replicas int32) *appsv1.StatefulSet {
-	set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name + "-uid"), Annotations: map[string]string{}}}
+	set := &appsv1.StatefulSet{Name: name, UID: types.UID(name + "-uid"), Annotations: map[string]string{}}
 	set.Spec.Replicas, set.Spec.ServiceName = &replicas, name
-	set.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data"}}}
+	set.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{Name: "data"}}
 	set.Spec.Template.Spec.InitContainers = []corev1.Container{
 		{Name: "usher", Env: []corev1.EnvVar{{Name: recordVariable, Value: "configmap:" + name + "-usher"}}},
 	}
@@ -21,15 +21,15 @@ func newSet(name string, replicas int32) *appsv1.StatefulSet {
 
 // withSignal makes the pods of the StatefulSet wait for the start signal.
 func withSignal(set *appsv1.StatefulSet) *appsv1.StatefulSet {
-	source := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: set.Name + "-may-start"}}
-	set.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "migration-signal", VolumeSource: corev1.VolumeSource{ConfigMap: source}}}
+	source := &corev1.ConfigMapVolumeSource{Name: set.Name + "-may-start"}
+	set.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "migration-signal", ConfigMap: source}}
 	return set
 }
 
 // waitingPod returns a pod in which no container has run. The name must end with a dash and one digit.
 func waitingPod(name string) corev1.Pod {
 	owners := []metav1.OwnerReference{{Name: name[:len(name)-2]}}
-	return corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, OwnerReferences: owners}, Spec: corev1.PodSpec{NodeName: "node-1"}}
+	return corev1.Pod{Name: name, OwnerReferences: owners, Spec: corev1.PodSpec{NodeName: "node-1"}}
 }
 
 // startedPod returns a pod whose containers run, and that is not ready.

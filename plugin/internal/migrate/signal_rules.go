@@ -46,8 +46,8 @@ func signalManifest(set *appsv1.StatefulSet, record *corev1.ConfigMap) *corev1.C
 		owners = append(owners, metav1.OwnerReference{APIVersion: "v1", Kind: "ConfigMap", Name: record.Name, UID: record.UID})
 	}
 	return &corev1.ConfigMap{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
-		ObjectMeta: metav1.ObjectMeta{Name: site.SignalName(set), OwnerReferences: owners},
+		APIVersion: "v1", Kind: "ConfigMap",
+		Name: site.SignalName(set), OwnerReferences: owners,
 		Data: map[string]string{
 			"note": "The pods of " + set.Name + " cannot start without this ConfigMap while their values set join.waitForMigration.",
 		},

@@ -13,14 +13,14 @@ import (
 // newPod returns a running pod behind the headless Service "peers".
 func newPod(hostname, ip string) corev1.Pod {
 	return corev1.Pod{
-		TypeMeta: metav1.TypeMeta{Kind: "Pod"},
-		Spec:     corev1.PodSpec{Hostname: hostname, Subdomain: "peers"},
-		Status:   corev1.PodStatus{Phase: corev1.PodRunning, PodIP: ip},
+		Kind:   "Pod",
+		Spec:   corev1.PodSpec{Hostname: hostname, Subdomain: "peers"},
+		Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: ip},
 	}
 }
 
 func newBalancer(name string, ingress ...corev1.LoadBalancerIngress) corev1.Service {
-	service := corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	service := corev1.Service{Name: name}
 	service.Status.LoadBalancer.Ingress = ingress
 	return service
 }

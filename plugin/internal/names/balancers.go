@@ -5,7 +5,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"etcd-usher/plugin/internal/site"
@@ -26,17 +25,15 @@ func balancers(set, source *appsv1.StatefulSet) []runtime.Object {
 
 func balancer(set, pod string) *corev1.Service {
 	return &corev1.Service{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Service"},
-		ObjectMeta: metav1.ObjectMeta{
-			Name:   pod,
-			Labels: map[string]string{exposesLabel: set},
-			Annotations: map[string]string{
-				"service.beta.kubernetes.io/aws-load-balancer-internal":   "true",
-				"service.beta.kubernetes.io/aws-load-balancer-scheme":     "internal",
-				"service.beta.kubernetes.io/azure-load-balancer-internal": "true",
-				"networking.gke.io/load-balancer-type":                    "Internal",
-				"yandex.cloud/load-balancer-type":                         "internal",
-			},
+		APIVersion: "v1", Kind: "Service",
+		Name:   pod,
+		Labels: map[string]string{exposesLabel: set},
+		Annotations: map[string]string{
+			"service.beta.kubernetes.io/aws-load-balancer-internal":   "true",
+			"service.beta.kubernetes.io/aws-load-balancer-scheme":     "internal",
+			"service.beta.kubernetes.io/azure-load-balancer-internal": "true",
+			"networking.gke.io/load-balancer-type":                    "Internal",
+			"yandex.cloud/load-balancer-type":                         "internal",
 		},
 		Spec: corev1.ServiceSpec{
 			Type:                     corev1.ServiceTypeLoadBalancer,

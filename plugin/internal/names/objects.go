@@ -42,7 +42,7 @@ func (r records) metadata(name string) metav1.ObjectMeta {
 // headlessService has no selector, so Kubernetes leaves its endpoints alone.
 func (r records) headlessService() *corev1.Service {
 	service := &corev1.Service{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Service"},
+		APIVersion: "v1", Kind: "Service",
 		ObjectMeta: r.metadata(r.service),
 		Spec: corev1.ServiceSpec{
 			ClusterIP: corev1.ClusterIPNone,
@@ -56,7 +56,7 @@ func (r records) headlessService() *corev1.Service {
 // endpointSlice is what CoreDNS reads.
 func (r records) endpointSlice() *discoveryv1.EndpointSlice {
 	slice := &discoveryv1.EndpointSlice{
-		TypeMeta:    metav1.TypeMeta{APIVersion: "discovery.k8s.io/v1", Kind: "EndpointSlice"},
+		APIVersion: "discovery.k8s.io/v1", Kind: "EndpointSlice",
 		ObjectMeta:  r.metadata(r.service + "-usher"),
 		AddressType: discoveryv1.AddressTypeIPv4,
 		Ports: []discoveryv1.EndpointPort{
@@ -83,7 +83,7 @@ func (r records) endpointSlice() *discoveryv1.EndpointSlice {
 //
 //lint:file-ignore SA1019 Endpoints are deprecated, but kube-dns reads nothing else.
 func (r records) endpoints() *corev1.Endpoints {
-	endpoints := &corev1.Endpoints{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Endpoints"}, ObjectMeta: r.metadata(r.service)}
+	endpoints := &corev1.Endpoints{APIVersion: "v1", Kind: "Endpoints", ObjectMeta: r.metadata(r.service)}
 	endpoints.Labels[discoveryv1.LabelSkipMirror] = "true"
 	subset := corev1.EndpointSubset{Ports: []corev1.EndpointPort{{Name: "client", Port: clientPort}, {Name: "peer", Port: peerPort}}}
 	for _, address := range r.addresses {

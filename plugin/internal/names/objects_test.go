@@ -9,7 +9,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 )
@@ -70,8 +69,8 @@ func TestAnIPv6AddressSetsTheTypeOfTheSlice(t *testing.T) {
 
 func newSet(name string, replicas int32) *appsv1.StatefulSet {
 	return &appsv1.StatefulSet{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "prod"},
-		Spec:       appsv1.StatefulSetSpec{Replicas: &replicas, ServiceName: "peers"},
+		Name: name, Namespace: "prod",
+		Spec: appsv1.StatefulSetSpec{Replicas: &replicas, ServiceName: "peers"},
 	}
 }
 

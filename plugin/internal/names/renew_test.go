@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"etcd-usher/plugin/internal/cli"
@@ -21,7 +20,7 @@ import (
 )
 
 func newService(uid types.UID) *corev1.Service {
-	return &corev1.Service{ObjectMeta: metav1.ObjectMeta{UID: uid}}
+	return &corev1.Service{UID: uid}
 }
 
 func TestToWhomTheNameOfAServiceBelongs(t *testing.T) {

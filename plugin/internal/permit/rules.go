@@ -39,8 +39,8 @@ func parseQuestion(output []byte) Question {
 // questionInLog returns the last line that names a permit. The first release names it only in the text of its last line.
 func questionInLog(log []byte) Question {
 	lines := strings.Split(strings.TrimRight(string(log), "\n"), "\n")
-	for i := len(lines) - 1; i >= 0; i-- {
-		if question := parseQuestion([]byte(lines[i])); question.State == Asks {
+	for _, line := range slices.Backward(lines) {
+		if question := parseQuestion([]byte(line)); question.State == Asks {
 			return question
 		}
 	}

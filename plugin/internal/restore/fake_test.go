@@ -51,9 +51,9 @@ func says(reported step, reason string, fields ...any) reply {
 }
 
 func statefulSet(name string, replicas int32) *appsv1.StatefulSet {
-	set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{}}}
+	set := &appsv1.StatefulSet{Name: name, Annotations: map[string]string{}}
 	set.Spec.Replicas = &replicas
-	set.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data"}}}
+	set.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{Name: "data"}}
 	set.Spec.Template.Spec.InitContainers = []corev1.Container{{
 		Name:         site.SidecarContainer,
 		Env:          []corev1.EnvVar{{Name: "USHER_SET_RECORD", Value: "configmap:record"}},

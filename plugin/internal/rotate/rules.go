@@ -10,7 +10,6 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"etcd-usher/plugin/internal/agent"
 	"etcd-usher/plugin/internal/cli"
@@ -59,9 +58,9 @@ func jobOf(cronJob *batchv1.CronJob, name string, flags []string) (*batchv1.Job,
 	annotations := map[string]string{"cronjob.kubernetes.io/instantiate": "manual"} // as `kubectl create job` sets it
 	maps.Copy(annotations, template.Annotations)
 	return &batchv1.Job{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "Job"},
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: template.Labels, Annotations: annotations},
-		Spec:       template.Spec,
+		APIVersion: "batch/v1", Kind: "Job",
+		Name: name, Labels: template.Labels, Annotations: annotations,
+		Spec: template.Spec,
 	}, nil
 }
 

@@ -12,9 +12,9 @@ import (
 
 func examplePod(owner, name, container string, ready corev1.ConditionStatus) corev1.Pod {
 	return corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, OwnerReferences: []metav1.OwnerReference{{Name: owner}}},
-		Spec:       corev1.PodSpec{InitContainers: []corev1.Container{{Name: container}}},
-		Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
+		Name: name, OwnerReferences: []metav1.OwnerReference{{Name: owner}},
+		Spec:   corev1.PodSpec{InitContainers: []corev1.Container{{Name: container}}},
+		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
 	}
 }
 

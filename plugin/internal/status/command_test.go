@@ -45,8 +45,8 @@ func TestATruncatedReportIsNoReport(t *testing.T) {
 func TestEachClusterOfANamespaceIsReportedOnce(t *testing.T) {
 	const contexts = `"contexts":[{"name":"west","pods":2,"ready":2,"error":null}]`
 	waiting := fake.StatefulSet("new")
-	signal := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "signal"}}
-	waiting.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "migration-signal", VolumeSource: corev1.VolumeSource{ConfigMap: signal}}}
+	signal := &corev1.ConfigMapVolumeSource{Name: "signal"}
+	waiting.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "migration-signal", ConfigMap: signal}}
 	for name, test := range map[string]struct {
 		status, signal fake.Reply
 		ok, others     string

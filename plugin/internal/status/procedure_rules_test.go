@@ -30,8 +30,8 @@ func TestUnfinishedProcedures(t *testing.T) {
 		return func(f *setFacts) {
 			f.set.Spec.Replicas, f.record = &replicas, record
 			if isTarget {
-				signal := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "signal"}}
-				f.set.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "migration-signal", VolumeSource: corev1.VolumeSource{ConfigMap: signal}}}
+				signal := &corev1.ConfigMapVolumeSource{Name: "signal"}
+				f.set.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "migration-signal", ConfigMap: signal}}
 			}
 		}
 	}

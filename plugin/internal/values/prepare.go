@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/kubectl"
@@ -99,7 +98,7 @@ func (p *preparation) planNamespace(ctx context.Context) error {
 		return cli.Failf("cannot read %s: %s. %s", p.targetPlace(), kubectl.LastErrorLine(err), cli.NothingChanged)
 	}
 	return p.create("create "+p.targetPlace(), corev1.Namespace{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: p.to.Namespace}})
+		APIVersion: "v1", Kind: "Namespace", Name: p.to.Namespace})
 }
 
 // create does not use `apply`, which would overwrite a Secret, and repeat its data in an annotation.
@@ -132,7 +131,7 @@ func (p *preparation) planCopy(ctx context.Context, wanted secretCopy) error {
 	switch decideCopy(wanted, source, target) {
 	case copyCreate:
 		return p.create(fmt.Sprintf("copy the Secret %s to %s in %s", wanted.name, wanted.targetName, p.targetPlace()), corev1.Secret{
-			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}, ObjectMeta: metav1.ObjectMeta{Name: wanted.targetName},
+			APIVersion: "v1", Kind: "Secret", Name: wanted.targetName,
 			Type: source.Type, Data: source.Data})
 	case copyKeepOther:
 		p.Warnf("the target keeps its Secret %s, which differs from the source's.", wanted.targetName)

@@ -203,8 +203,8 @@ func splitImage(image string) (repository, tag string) {
 
 // afterLast returns the whole text if it has no separator.
 func afterLast(text, separator string) string {
-	if at := strings.LastIndex(text, separator); at >= 0 {
-		return text[at+len(separator):]
+	if _, after, isFound := strings.CutLast(text, separator); isFound {
+		return after
 	}
 	return text
 }

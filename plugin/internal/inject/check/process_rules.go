@@ -123,12 +123,13 @@ func readerFor(pod *corev1.Pod, etcd *corev1.Container, image, runAsUser string)
 		user, _ := strconv.ParseInt(runAsUser, 10, 64) // without a number, the image's user is most likely root
 		security.RunAsUser = &user
 	}
-	return corev1.EphemeralContainer{TargetContainerName: etcd.Name, EphemeralContainerCommon: corev1.EphemeralContainerCommon{
-		Name:            "usher-check-" + strconv.Itoa(len(pod.Spec.EphemeralContainers)+1),
-		Image:           image,
-		Command:         []string{"etcd-usher", "etcd-process", "--idle=2m"},
-		SecurityContext: security,
-	}}
+	return corev1.EphemeralContainer{
+		TargetContainerName: etcd.Name,
+		Name:                "usher-check-" + strconv.Itoa(len(pod.Spec.EphemeralContainers)+1),
+		Image:               image,
+		Command:             []string{"etcd-usher", "etcd-process", "--idle=2m"},
+		SecurityContext:     security,
+	}
 }
 
 func namesUser(pod *corev1.Pod, etcd *corev1.Container) bool {

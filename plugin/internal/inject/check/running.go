@@ -128,8 +128,7 @@ func (r *reader) readMember(ctx context.Context, live *appsv1.StatefulSet, pods 
 
 func (r *reader) readProcess(ctx context.Context, pod *corev1.Pod) (startup.Process, container, error) {
 	output, err := r.exec(ctx, pod.Name, r.Set.Etcd.Name, "sh", "-c", printProcesses)
-	var failure *kubectl.Error
-	if errors.As(err, &failure) && lacksProgram(failure.Stderr) && r.Set.HidesSettings {
+	if failure, ok := errors.AsType[*kubectl.Error](err); ok && lacksProgram(failure.Stderr) && r.Set.HidesSettings {
 		return r.readWithoutShell(ctx, pod)
 	}
 	process, found, err := memberIn(output, err, containerByShell)
@@ -159,8 +158,7 @@ func memberIn(output string, execErr error, parse func(string) (container, error
 
 // causeOf prefers the program's last words to kubectl's report of its exit code.
 func causeOf(err error) string {
-	var failure *kubectl.Error
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*kubectl.Error](err); ok {
 		if before, _, found := strings.Cut(failure.Stderr, "\ncommand terminated"); found {
 			return before[strings.LastIndex(before, "\n")+1:]
 		}

@@ -21,7 +21,7 @@ func (p *planner) deriveCredentials() {
 	if p.options.PasswordSecret != "" {
 		name, key, _ := strings.Cut(p.options.PasswordSecret, ":")
 		password = manifest.Object{"valueFrom": corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{
-			LocalObjectReference: corev1.LocalObjectReference{Name: name}, Key: cmp.Or(key, "password"),
+			Name: name, Key: cmp.Or(key, "password"),
 		}}}
 	}
 	switch text, _ := password["value"].(string); {

@@ -63,9 +63,6 @@ func (p *planner) startWith(changes map[string]string) startup.Start {
 func withHost(urls, host, defaultPort string) string {
 	first, _, _ := strings.Cut(urls, ",")
 	scheme, rest, _ := strings.Cut(first, "://")
-	port := ""
-	if colon := strings.LastIndex(rest, ":"); colon >= 0 {
-		port = rest[colon+1:]
-	}
+	_, port, _ := strings.CutLast(rest, ":")
 	return cmp.Or(scheme, "http") + "://" + host + ":" + cmp.Or(port, defaultPort)
 }

@@ -60,7 +60,7 @@ func (a *Agent) hasMount(mount manifest.Mount) bool {
 func (a *Agent) addVolume(volume corev1.Volume, mountPath string, isReadOnly bool) {
 	a.Volumes = append(a.Volumes, volume)
 	a.Mounts = append(a.Mounts, manifest.Mount{
-		VolumeMount: corev1.VolumeMount{Name: volume.Name, MountPath: mountPath, ReadOnly: isReadOnly},
+		Name: volume.Name, MountPath: mountPath, ReadOnly: isReadOnly,
 		// The typed mount would omit `readOnly: false`. That would change the manifests that users have applied.
 		Raw: manifest.Object{"name": volume.Name, "mountPath": mountPath, "readOnly": isReadOnly},
 	})
