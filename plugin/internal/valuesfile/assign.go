@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"slices"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 	helmyaml "sigs.k8s.io/yaml"
 )
 

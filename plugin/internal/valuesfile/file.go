@@ -5,7 +5,6 @@
 package valuesfile
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +13,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 const byteOrderMark = "\ufeff"
@@ -87,13 +86,17 @@ func parseDocument(text string) (*yaml.Node, error) {
 	return &document, refuseRepeatedKeys(root)
 }
 
-var errorLine = regexp.MustCompile(`yaml: (line [0-9]+):`)
-
 func withoutContent(err error) error {
-	if match := errorLine.FindStringSubmatch(err.Error()); match != nil {
-		return errors.New("the YAML is not valid near " + match[1])
+	failure, ok := errors.AsType[*yaml.LoadError](err)
+	if !ok || failure.Mark.Line == 0 {
+		return errors.New("the text is not valid YAML")
 	}
-	return errors.New("the text is not valid YAML")
+	line := failure.Mark.Line
+	// The scanner notices an unfinished value, such as an open quote, only in a later line.
+	if failure.Stage == yaml.ScannerStage && failure.ContextMark.Line > 0 {
+		line = failure.ContextMark.Line
+	}
+	return fmt.Errorf("the YAML is not valid near line %d", line)
 }
 
 func refuseRepeatedKeys(node *yaml.Node) error {
@@ -157,11 +160,19 @@ func haveEqualValues(a, b *yaml.Node) bool {
 }
 
 func encode(node *yaml.Node) (string, error) {
-	var text bytes.Buffer
-	encoder := yaml.NewEncoder(&text)
-	encoder.SetIndent(2)
-	err := errors.Join(encoder.Encode(node), encoder.Close())
-	return text.String(), err
+	const noWrapping = -1
+	text, err := yaml.Dump(copyOf(node), yaml.WithV3Defaults(), yaml.WithIndent(2), yaml.WithLineWidth(noWrapping))
+	return string(text), err
+}
+
+// copyOf protects a tree from the encoder, which removes the tags that it need not write.
+func copyOf(node *yaml.Node) *yaml.Node {
+	copied := *node
+	copied.Content = nil
+	for _, child := range node.Content {
+		copied.Content = append(copied.Content, copyOf(child))
+	}
+	return &copied
 }
 
 func encodeEntry(key, value *yaml.Node) (string, error) {

@@ -70,11 +70,19 @@ func TestMerge(t *testing.T) {
 	}
 }
 
+func TestMergeWrapsNoLine(t *testing.T) {
+	long := "a:\n  b: " + strings.Repeat("word ", 40) + "end\n"
+	if got, _, err := merged(long, "a: {c: 1}"); err != nil || got != long+"  c: 1\n" {
+		t.Errorf("got %v, and:\n%s", err, got)
+	}
+}
+
 func TestMergeRefuses(t *testing.T) {
 	for _, test := range []struct{ text, changes, want string }{
 		{"auth: {a: 1}\nb: 2\nauth: {c: 1}\n", "b: 3", "auth is in lines 1 and 3"},
 		{"a: 1\n---\nb: 2\n", "a: 3", "several YAML documents"},
 		{"a: 1\nb: \"secret\n", "a: 3", "not valid near line 2"},
+		{"a: 1\nb:\n  c: 1\n d: secret\n", "a: 3", "not valid near line 4"},
 		{"snapshots: {to: s3}\n", "snapshots:\n#  to: other", "no value for snapshots"},
 		{"- a\n", "a: 3", "not a YAML mapping"},
 		{"a: 1\n", "auth.enabled=true", "not a YAML mapping"},

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	goyaml "go.yaml.in/yaml/v2"
+	goyaml "go.yaml.in/yaml/v2" // the parser of sigs.k8s.io/yaml, whose expansion of aliases is limited here
 )
 
 const (
