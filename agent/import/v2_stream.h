@@ -8,7 +8,8 @@
 enum { V2_STREAM_DEPTH_MAX = 1024 }; /* of nodes, including the root */
 
 /* etcd writes a byte that is not UTF-8 as the escape \ufffd, and that character itself unescaped. To keep the two
- * apart, the strings of a visited node have the noncharacter U+FFFF in place of the escape. */
+ * apart, the strings of a visited node have the noncharacter U+FFFF in place of the escape. An etcd that was built with
+ * Go 1.27 or later writes both unescaped, so its replaced bytes get no mark. */
 #define V2_STREAM_LOST_BYTE "\xef\xbf\xbf"
 
 /* The nodes are borrowed for the call, and have no field "nodes". Returning false stops the stream. */

@@ -199,9 +199,6 @@ def test_bad_input(bed, v2_cluster):
     cluster.v2("PUT", "/large", value="x" * 1_600_000)
     assert "/large" in refuses(cluster, "request size limit")
     cluster.v2("DELETE", "/large")
-    cluster.v2("PUT", "/odd", value=b"\xff\xfe")
-    assert "/odd" in refuses(cluster, "not valid UTF-8")
-    cluster.v2("DELETE", "/odd")
     cluster.v2("PUT", "/fails", value="x")
     assert "this one I do not take" in refuses(cluster, "the transformer failed", f"--transformer={program}")
     refuses(cluster, "truncated", "--transformer=cat")
@@ -215,6 +212,28 @@ def test_bad_input(bed, v2_cluster):
     refuses(cluster, "most v2 keys disappeared")
     told = cluster.import_v2("--writers-moved")
     assert told.returncode == 0 and len(cluster.v3_keys()) == 101, told
+
+
+@pytest.mark.one_version
+def test_a_value_that_is_not_utf8_is_refused(bed, v2_cluster):
+    """Debian's etcd was built with a Go before 1.27, like all releases of etcd 3.2 and 3.3. Only such a build marks the bytes that it replaces."""
+    cluster = v2_cluster("3.4", flags=("--enable-v2",))
+    cluster.v2("PUT", "/odd", value=b"\xff\xfe")
+    assert "/odd" in refuses(cluster, "not valid UTF-8")
+
+
+@pytest.mark.one_version
+def test_replaced_bytes_without_a_mark_are_imported_as_clients_read_them(bed, v2_cluster):
+    """The limit in docs/from-old-etcd.md. It needs an etcd that was built with Go 1.27 or later: delete an older build from the cache."""
+    cluster = v2_cluster("3.3")
+    cluster.v2("PUT", "/odd", value=b"a\xff")
+    for key in (b"/\xfe", b"/\xff"):
+        cluster.v2("PUT", key, value="x")
+    refuses(cluster, "two v2 keys map to the same v3 key")
+    cluster.v2("DELETE", b"/\xfe")
+    told = cluster.import_v2("--writers-moved")
+    assert told.returncode == 0, told
+    assert cluster.v3_keys() == cluster.v2_keys() == {b"/odd": "a\ufffd".encode(), "/\ufffd".encode(): b"x"}
 
 
 @pytest.mark.slow
