@@ -146,13 +146,15 @@ def test_the_indexes_of_a_replaced_cluster_leave_no_member_behind(bed, deploy):
 
 @pytest.fixture
 def untrusted(bed):
-    """The API of three pods whose peer CA was replaced while they ran."""
+    """The API of three pods whose peer CA was replaced while they ran.
+
+    A hold ends if the pod's own etcd is down for ten election timeouts. That must be far longer than a test pauses it."""
     pods = bed.set(3, leave="proven")
     old, new = Certificate(bed, "old", 3650), Certificate(bed, "new", 3650)
     mount(bed, [old], [Certificate(bed, "first", 90, old, pods[0])])
     for pod in pods:
         use_tls(bed, pod)
-        pod.etcd_flags.append("--election-timeout=2000")
+        pod.etcd_flags.append("--election-timeout=6000")
     with KubeApi.of(pods) as kube:
         bed.grow(pods)
         mount(bed, [new], [Certificate(bed, "second", 91, new, pods[0])])
