@@ -12,7 +12,7 @@ from publishing import IMAGES, PLUGIN_PLATFORMS, REPOSITORY, VERSION, plugin_arc
 CHECKOUT_IMAGE = "ghcr.io/etcd-usher/etcd-usher"
 ARTIFACTS = ("", "/charts/etcd", "/charts/etcd-usher")
 # The test's signatures are not in a transparency log.
-OFFLINE = ("--key", "cosign.pub", "--insecure-ignore-tlog", "--trusted-root", "trusted-root.json", "--new-bundle-format")
+OFFLINE = ("--key", "cosign.pub", "--rekor-threshold=0", "--trusted-root", "trusted-root.json")
 
 
 def digests(published):
