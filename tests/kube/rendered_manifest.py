@@ -61,6 +61,7 @@ class Manifest:
         assert not any("hostPath" in volume for volume in self.pod.get("volumes") or []), "a hostPath would write to this machine: render with claims"
         if not keeps_image:
             self._replace_image()
+        self._forbid_pulls()
         self._fit_one_node()
 
     def _is_needed(self, item):
@@ -72,8 +73,13 @@ class Manifest:
         has_script = PurePosixPath((self.etcd.get("command") or ["etcd"])[0]).name == "sh"
         self.etcd["image"] = SHELL_IMAGE if has_script else IMAGE
 
+    def _forbid_pulls(self):
+        """A foreign manifest names real registries. If the lab lacks an image, its pod must fail without a request to them."""
+        for container in [*(self.pod.get("initContainers") or []), *self.pod["containers"]]:
+            container["imagePullPolicy"] = "Never"
+
     def _fit_one_node(self):
-        self.etcd.update(imagePullPolicy="IfNotPresent", resources={})
+        self.etcd["resources"] = {}
         for field in ("affinity", "nodeSelector", "topologySpreadConstraints", "priorityClassName"):
             self.pod.pop(field, None)
         for claim in self.spec.get("volumeClaimTemplates") or []:
