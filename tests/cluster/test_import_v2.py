@@ -254,9 +254,11 @@ def test_guide(bed, v2_cluster, version):
     typed = "\n".join(blocks).replace("http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379", cluster.endpoints)
     typed = typed.replace("http://10.0.0.1:2379", cluster.endpoints.split(",")[0])
     assert cluster.endpoints in typed and "10.0.0" not in typed
-    done = subprocess.run(["bash", "-eu", "-c", typed], env={"PATH": f"{USHER.parent}:{os.environ['PATH']}"}, capture_output=True, text=True, timeout=90,
-                          cwd=bed.folder)
-    assert done.returncode == 0 and "8 are identical" in done.stdout, done
+    # The page says that the background import exits. If it does not, `timeout` ends the whole process group.
+    done = subprocess.run(["timeout", "150", "bash", "-eu", "-c", typed + "wait $!"], env={"PATH": f"{USHER.parent}:{os.environ['PATH']}"},
+                          capture_output=True, text=True, timeout=180, cwd=bed.folder)
+    assert done.returncode == 0 and "8 are identical" in done.stdout, (done, (bed.folder / "import.log").read_text())
+    assert cluster.v3_keys()[b"/plain"] == b"value", "the deletion in v2 did not reach v3"
     assert "nodes" not in cluster.v2("GET", "/")["node"], "nothing is left that etcd 3.6 would end on"
 
 
