@@ -383,7 +383,7 @@ static const struct preflight_row rows[] = {
             "write a key, and restart it without that flag"},
     {SEVERITY_WARN, "version-known-bad", WHEN(.custom = is_known_bad), SEEN_KNOWN_BUGS,
      .sentence = "an etcd version in use has a known bug that affects data or membership",
-     .fix = "upgrade to a release that fixes the bug before the migration"},
+     .fix = "upgrade to a release that fixes the bug before you continue"},
     {SEVERITY_WARN, "other-chart", WHEN(.any_member = is_bitnami), SEEN_MEMBERS,
      .sentence = "these members use bitnami's Helm chart, which removes members that it does not manage",
      .fix = "add etcd-usher to the source first (docs/drop-in.md), or disable the chart's job and hook:",

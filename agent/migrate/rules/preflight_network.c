@@ -178,12 +178,12 @@ static const struct preflight_row rows[] = {
      .command = COMMAND_REACH_MEMBERS},
     {SEVERITY_STOP, "peer-not-trusted", WHEN(.holds = peer_certificate_is_read, .any_member = is_distrusted),
      SEEN_MEMBERS, .sentence = "this pod's etcd would not trust the peer certificates of these members",
-     .fix = "before the migration, put the CAs of both the source and the target into --peer-trusted-ca-file on all "
-            "members"},
+     .fix = "put the CAs of all members' peer certificates into --peer-trusted-ca-file on every member. A migration "
+            "needs those of both the source and the target"},
     {SEVERITY_STOP, "peer-distrusts-us", WHEN(.holds = peer_certificate_is_read, .any_member = distrusts_us),
      SEEN_MEMBERS, .sentence = "these members would not trust the peer certificate of this pod's etcd",
-     .fix = "put the CAs of both the source and the target into --peer-trusted-ca-file on these members too, and "
-            "restart them one at a time: etcd reads the file at startup"},
+     .fix = "add the CA of this pod's peer certificate to --peer-trusted-ca-file on these members, and restart them "
+            "one at a time: etcd reads the file at startup"},
     {SEVERITY_STOP, "peer-files-unusable",
      WHEN(.holds = peer_certificate_is_read, .any_member = tls_files_are_unusable), SEEN_MEMBERS,
      .sentence = "the peer key or CA file cannot be loaded here, so these members were not contacted",
@@ -200,9 +200,9 @@ static const struct preflight_row rows[] = {
      .command = COMMAND_DNS_NAMES},
     {SEVERITY_WARN, "certificate-ends-soon", WHEN(.any_certificate = expires_soon), SEEN_CERTIFICATES,
      .sentence = "the certificate of this pod's etcd expires soon; connections to it will then fail",
-     .fix = "renew the certificate before the migration"},
+     .fix = "renew the certificate before you continue"},
     {SEVERITY_WARN, "schemes-differ", WHEN(.any_member = has_other_scheme), SEEN_MEMBERS,
-     .sentence = "only one of the source and the target uses peer TLS",
+     .sentence = "this pod and these members differ in whether they use peer TLS",
      .fix = "use the same scheme, https or http, in the peer URLs of all members"},
     {SEVERITY_WARN, "peer-port-silent", WHEN(.any_member = is_behind_a_proxy), SEEN_PEER_URLS,
      .sentence = "connections to these members' peer URLs are accepted, but do not reach etcd",
