@@ -32,7 +32,10 @@ func (c *checker) checkClusterID(ctx context.Context) error {
 	}
 	c.Progress("reading the cluster ID")
 	result := c.ask(ctx, c.withFirstMember("check-members", "--output=json")...)
-	c.clusterID = clusterIDIn(result.stdout)
+	if c.clusterID = clusterIDIn(result.stdout); c.clusterID == "" {
+		c.report(ctx, judgeMissingClusterID(result))
+		return nil
+	}
 	replaced := ""
 	if adopted.ClusterID != "" && adopted.ClusterID != c.clusterID {
 		switch record, err := kubectl.Get[corev1.ConfigMap](ctx, c.site.Kubectl, "configmap", recordName(c.site.Set)); {
@@ -68,12 +71,25 @@ func clusterIDIn(output string) string {
 	return result.ClusterID
 }
 
+// judgeMissingClusterID takes an answer of `check-members` that has no ID. Only a success or a rejected command line
+// points to an older agent.
+func judgeMissingClusterID(checked answer) []verdict {
+	if checked.exitCode == int(cli.Success) || checked.exitCode == int(cli.Usage) {
+		return stop.withText("the agent has reported no cluster ID. Its image may be older than this plugin")
+	}
+	var result struct {
+		Message string `json:"message"`
+	}
+	if json.Unmarshal([]byte(checked.stdout), &result) != nil || result.Message == "" {
+		result.Message, _, _ = strings.Cut(checked.stderr, "\n")
+	}
+	return stop.withText("cannot read the cluster ID, so repeat the check: %s", result.Message)
+}
+
 // judgeClusterID notices a wrong context or namespace. `replaced` has the clusters that a restore has replaced.
 func judgeClusterID(adopted Adoption, running, replaced string) []verdict {
 	isSeparator := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	switch {
-	case running == "":
-		return stop.withText("the agent has reported no cluster ID for %s. Its image may be older than this plugin", adopted.File)
 	case adopted.ClusterID == "" || adopted.ClusterID == running:
 		return ok.withText("the cluster ID is %s", running)
 	case slices.Contains(strings.FieldsFunc(replaced, isSeparator), adopted.ClusterID):

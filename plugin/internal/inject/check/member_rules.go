@@ -31,6 +31,9 @@ type findings []finding
 
 const peerURLTaken = "peer-url-taken"
 
+// unreadMemberList names the findings beside which a missing peerURLTaken does not prove that a pod has no member.
+var unreadMemberList = []string{"no-cluster", "no-quorum"}
+
 func (f findings) named(names ...string) findings {
 	return slices.DeleteFunc(slices.Clone(f), func(each finding) bool { return !slices.Contains(names, each.Name) })
 }
@@ -130,6 +133,10 @@ func judgeMembers(subject Subject, next findings, ofPods []findings) []verdict {
 	unmatched := next.members()
 	for i, found := range ofPods {
 		ordinal, ids := subject.FirstOrdinal+i, found.named(peerURLTaken).members()
+		if failures := found.named(unreadMemberList...); len(ids) == 0 && len(failures) > 0 {
+			return stop.withText("cannot read the member list for %s, so repeat the check: %s. Seen: %s (%s)",
+				subject.podName(ordinal), failures[0].Sentence, failures[0].Seen, failures[0].Name)
+		}
 		if len(ids) == 0 {
 			verdicts = append(verdicts, stop.withText("found no member with the peer URL of %s, %s. Compare it with `etcdctl member list`",
 				subject.podName(ordinal), subject.forPod(subject.PeerURL, ordinal))...)

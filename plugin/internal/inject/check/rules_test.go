@@ -107,6 +107,18 @@ func TestFindings(t *testing.T) {
 		"members match":          {judgeMembers(subject, others, []findings{taken("a1"), taken("b2")}), ok, "etcd-4 is a1, etcd-5 is b2"},
 		"pod without a member":   {judgeMembers(subject, nil, []findings{taken("a1"), others}), stop, "of etcd-5, http://etcd-5.shop:2380."},
 		"member without a pod":   {judgeMembers(subject, others, []findings{taken("a1")}), stop, "belong to no pod: b2."},
+		"no member responds":     {judgeMembers(subject, others, []findings{found("no-cluster", stop), taken("b2")}), stop, "cannot read the member list for etcd-4"},
+		"quorum is lost":         {judgeMembers(subject, others, []findings{taken("a1"), found("no-quorum", stop)}), stop, "(no-quorum)"},
+	})
+}
+
+func TestAMissingClusterID(t *testing.T) {
+	const failure = `{"ok":false,"message":"no quorum is reachable","cluster_id":null}`
+	expect(t, map[string]row{
+		"result without the field": {judgeMissingClusterID(answer{stdout: `{"ok":true}`}), stop, "older than this plugin"},
+		"unknown command":          {judgeMissingClusterID(answer{exitCode: 2}), stop, "older than this plugin"},
+		"no member responds":       {judgeMissingClusterID(answer{exitCode: 4, stdout: failure, stderr: "waiting"}), stop, "check: no quorum is reachable"},
+		"lost connection":          {judgeMissingClusterID(answer{exitCode: 1, stderr: "EOF\nmore"}), stop, "check: EOF"},
 	})
 }
 
