@@ -17,7 +17,8 @@ class CountingWriter:
     """A write has failed if it was sent and not acknowledged. A connection that cannot be opened is only a reconnect.
 
     A stopping etcd resets a connection whose request it has not read yet, and HTTP/1.1 has no GOAWAY to announce that. So one
-    reset for each terminating pod is counted separately, in `reset_at_stop`.
+    reset for each terminating pod is counted separately, in `reset_at_stop`. So are the writes that Raft rejects during a leadership
+    transfer (docs/scaling.md), in `dropped`.
 
     It uses the TLS context and the password that `bed.client` has at that moment, so a test can change them as a user would.
     """
@@ -25,7 +26,7 @@ class CountingWriter:
     def __init__(self, release):
         self.release, self.stopped, self.tokens = release, threading.Event(), {}
         self.acknowledged, self.failed, self.reconnects, self.longest_gap = [], [], 0, 0.0
-        self.reset_at_stop = set()
+        self.reset_at_stop, self.dropped = set(), 0
         self.addresses, self.prefix = release.addresses(), f"key-{time.time_ns()}"
         self.threads = [threading.Thread(target=work, daemon=True) for work in (self.follow_pods, self.write)]
         for thread in self.threads:
@@ -70,6 +71,8 @@ class CountingWriter:
             except (OSError, RuntimeError, http.client.HTTPException) as error:
                 if isinstance(error, ConnectionError) and address not in self.reset_at_stop and self.is_terminating(address):
                     self.reset_at_stop.add(address)
+                elif "raft proposal dropped" in str(error):
+                    self.dropped += 1
                 else:
                     self.failed.append(f"{time.strftime('%T')} {address}: {error!r}")
                 return False

@@ -65,6 +65,6 @@ class Cluster:
         finally:
             writer.stop()
         print(f"FIGURES {what}: {seconds:.0f} s, {len(writer.acknowledged)} writes, {len(writer.failed)} failed, {writer.reconnects} reconnects, "
-              f"{len(writer.reset_at_stop)} reset by a stopping etcd, longest gap {writer.longest_gap:.1f} s {writer.failed}")
+              f"{len(writer.reset_at_stop)} reset by a stopping etcd, {writer.dropped} dropped, longest gap {writer.longest_gap:.1f} s {writer.failed}")
         assert len(writer.failed) <= replaced, writer.failed
         assert_no_outage(writer)
