@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/cluster"))
 from bed import client  # noqa: E402
 from bed.client import Writer, call, encode, read_keys  # noqa: E402
-from bed.process import WaitExpired, wait_until  # noqa: E402
+from bed.process import WaitExpired, unless_refused, wait_until  # noqa: E402
 from production import ELECTION_TIMEOUT_MS, Production, enable_auth  # noqa: E402
 
 RENEW_S = 2.0  # how old a client's list of addresses may be
@@ -213,13 +213,25 @@ class Release:
 
     def members(self, through=None):
         """By a quorum read, at the first that answers."""
+        errors = {}
         for address in through or self.addresses():
             try:
                 call(address, "/v3/kv/range", {"key": "YQ==", "count_only": True})
                 return call(address, "/v3/cluster/member/list", {"linearizable": True})["members"]
-            except (OSError, RuntimeError):
-                continue
-        raise RuntimeError("no member answers with a quorum")
+            except (OSError, RuntimeError) as error:
+                errors[address] = error
+        raise RuntimeError(f"no member answers with a quorum: {errors}")
+
+    def poll_members(self, through=None):
+        """For the condition of a wait. It returns an empty list if the read fails, as it can during an election."""
+        return unless_refused(lambda: self.members(through)) or []
+
+    def await_members(self, addresses):
+        """Returns the member list once it is as long as `addresses`."""
+        def complete():
+            members = self.poll_members(addresses)
+            return members if len(members) == len(addresses) else None
+        return assert_eventually(complete, lambda: f"members: {self.members(addresses)}")
 
     def names(self):
         return sorted(member.get("name", "") for member in self.members())
@@ -278,8 +290,7 @@ class Release:
         self.wait_ready(count)
         client.HEADERS_OF.clear()  # after a restore, etcd lets a request with a simple token of the old cluster time out
         addresses = self.wait_serving(others)
-        assert_eventually(lambda: len(self.members(addresses)) == len(addresses), lambda: f"members: {self.members(addresses)}")
-        members = self.members(addresses)
+        members = self.await_members(addresses)
         assert not [member for member in members if member.get("isLearner") or not member.get("clientURLs")], members
         statuses = [call(address, "/v3/maintenance/status") for address in addresses]
         assert len({status["header"]["cluster_id"] for status in statuses}) == 1, statuses

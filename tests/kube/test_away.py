@@ -206,7 +206,7 @@ def test_a_seat_that_was_given_up_by_a_dead_node_is_taken_back(spread):
     release, places = spread
     writer, before = release.write(), release.ids()
     lose_while_scaled_away(release, places)
-    release.lab.wait(lambda: len(release.members()) == 2, "the seat of etcd-2 is taken back", 180)
+    release.lab.wait(lambda: len(release.poll_members()) == 2, "the seat of etcd-2 is taken back", 180)
     release.await_events("GhostRemoved")
     release.check(2)
     power_on(release.lab, places["etcd-2"])

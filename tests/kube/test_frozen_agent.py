@@ -12,7 +12,7 @@ def scale_down_with_frozen_agent(release, replicas, pod):
     addresses = [release.address(name) for name in staying]
     release.signal(pod, "usher", "SIGSTOP")
     release.scale(replicas, wait=False)
-    assert_eventually(lambda: sorted(member["name"] for member in release.members(addresses)) == staying, f"only {staying} are members")
+    assert_eventually(lambda: sorted(member["name"] for member in release.poll_members(addresses)) == staying, f"only {staying} are members")
     release.lab.wait(lambda: any(pod in event["message"] for event in release.events("GhostRemoved")), "another agent reports the removal")
     release.signal(pod, "usher", "SIGKILL")
     release.wait_ready(replicas)

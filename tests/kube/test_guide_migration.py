@@ -59,7 +59,7 @@ def under_usher(walk, west, before, domain):
     walk.run("2. Add the agent to the source / Wait", wait_s=150)
     west.wait_ready(3)
     assert west.ids() == before
-    west.lab.wait(lambda: sorted(member["peerURLs"][0] for member in west.members()) ==
+    west.lab.wait(lambda: sorted(member["peerURLs"][0] for member in west.poll_members()) ==
                   [f"{west.scheme}://etcd-{number}.{domain}:2380" for number in range(3)], "the new names", 30)
 
 

@@ -107,7 +107,7 @@ def test_bad_luck_on_the_way(sides):
     install_target(walk)
     orders = ("move", "--from=west", "--to=east", "--snapshot=none")
     killed = Terminal(person, *orders)
-    west.lab.wait(lambda: len(west.members()) > 3, lambda: f"somebody joins: {killed.output}", 300)
+    west.lab.wait(lambda: len(west.poll_members()) > 3, lambda: f"somebody joins: {killed.output}", 300)
     os.killpg(killed.popen.pid, signal.SIGKILL)
     killed.end()
     move = Terminal(person, *orders)

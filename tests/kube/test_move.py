@@ -37,7 +37,7 @@ def move(west, west_values, east, east_values, link):
     # Move the leader, and shrink the old side. The end of a move is no pause: its members leave.
     east.lead("etcd-0", [west])
     west.scale(1)
-    west.lab.wait(lambda: len(east.members()) == 4, "two of the old side have left", 60)
+    west.lab.wait(lambda: len(east.poll_members()) == 4, "two of the old side have left", 60)
     assert len(west.await_events("Left", 2)) == 2
     west.scale(0)
     assert len(east.members()) == 3 and len(west.await_events("Left", 3)) == 3

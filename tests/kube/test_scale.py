@@ -1,4 +1,5 @@
 """Installing, scaling, rolling, pausing: what people do with kubectl and helm, on a real cluster."""
+from release import assert_no_outage
 
 
 def test_install_and_scale(release):
@@ -18,6 +19,7 @@ def test_install_and_scale(release):
     assert len(release.await_events("Left", 3)) == 3 and len(release.await_events("Promoted", 4)) == 4
     release.scale(3)
     release.check(3, writer)
+    assert_no_outage(writer)
     assert release.restarts("etcd-2", "etcd") == 0
     assert not release.events("FailedPreStopHook") and not release.events("FailedKillPod")
 

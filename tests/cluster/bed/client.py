@@ -27,17 +27,18 @@ def call(address, path, body=None, timeout=5.0):
                                                                         "revision of auth store is old", NO_SUCH_USER)):
             raise
     HEADERS_OF.pop(address, None)
-    HEADERS_OF[address] = {"Authorization": post(address, "/v3/auth/authenticate", {"name": "root", "password": ROOT_PASSWORD[0]}, timeout)["token"]}
-    return post(address, path, body, timeout)
+    login = {"Authorization": post(address, "/v3/auth/authenticate", {"name": "root", "password": ROOT_PASSWORD[0]}, timeout)["token"]}
+    HEADERS_OF[address] = login
+    return post(address, path, body, timeout, login)  # a writer that logs in at the same moment removes the entry
 
 
-def post(address, path, body, timeout):
+def post(address, path, body, timeout, headers=None):
     host, port = address.rsplit(":", 1)
     host = host.strip("[]")
     connection = http.client.HTTPSConnection(host, int(port), timeout=timeout, context=TLS[0]) if TLS else \
         http.client.HTTPConnection(host, int(port), timeout=timeout)
     try:
-        connection.request("POST", path, json.dumps(body or {}), {"Content-Type": "application/json", **HEADERS_OF.get(address, HEADERS)})
+        connection.request("POST", path, json.dumps(body or {}), {"Content-Type": "application/json", **(headers or HEADERS_OF.get(address, HEADERS))})
         reply = connection.getresponse()
         text = reply.read()
         if reply.status != 200:
