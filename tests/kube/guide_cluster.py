@@ -9,6 +9,7 @@ from counting_writer import CountingWriter
 from release import Release, assert_no_outage, client
 
 TLS_GUIDE = "docs/tls.md"
+MAX_DROPPED = 3  # writes in one procedure; docs/performance.md has the rate, which is far lower
 
 
 class Cluster:
@@ -56,7 +57,7 @@ class Cluster:
 
     @contextlib.contextmanager
     def writing(self, what, replaced=0):
-        """No write may fail, except one that is in flight at a member when that member is removed."""
+        """No write may fail, except one that is in flight at a member when that member is removed. A leadership transfer may drop some."""
         began, writer = time.monotonic(), CountingWriter(self.release)
         try:
             yield
@@ -67,4 +68,5 @@ class Cluster:
         print(f"FIGURES {what}: {seconds:.0f} s, {len(writer.acknowledged)} writes, {len(writer.failed)} failed, {writer.reconnects} reconnects, "
               f"{len(writer.reset_at_stop)} reset by a stopping etcd, {writer.dropped} dropped, longest gap {writer.longest_gap:.1f} s {writer.failed}")
         assert len(writer.failed) <= replaced, writer.failed
+        assert writer.dropped <= MAX_DROPPED
         assert_no_outage(writer)
