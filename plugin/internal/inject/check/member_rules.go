@@ -31,9 +31,6 @@ type findings []finding
 
 const peerURLTaken = "peer-url-taken"
 
-// unreadMemberList names the findings beside which a missing peerURLTaken does not prove that a pod has no member.
-var unreadMemberList = []string{"no-cluster", "no-quorum"}
-
 func (f findings) named(names ...string) findings {
 	return slices.DeleteFunc(slices.Clone(f), func(each finding) bool { return !slices.Contains(names, each.Name) })
 }
@@ -126,6 +123,20 @@ func judgeCertificateNames(next findings, nextPod string) []verdict {
 	return nil
 }
 
+// failedRead returns why a preflight has no member list. A finding that names a member proves that it has one. Otherwise
+// the cause is a stop that an earlier preflight of the same cluster did not report, such as a lost quorum or a denied login.
+func (f findings) failedRead(earlier findings) (cause finding, failed bool) {
+	if len(f.members()) > 0 {
+		return finding{}, false
+	}
+	for _, each := range f {
+		if each.Severity == stop && !earlier.has(each.Name) && !aboutMigration.MatchString(each.Name) {
+			return each, true
+		}
+	}
+	return finding{}, false
+}
+
 // judgeMembers requires that the members are exactly those of the pods. ofPods has the findings of each existing pod.
 func judgeMembers(subject Subject, next findings, ofPods []findings) []verdict {
 	var verdicts []verdict
@@ -133,9 +144,9 @@ func judgeMembers(subject Subject, next findings, ofPods []findings) []verdict {
 	unmatched := next.members()
 	for i, found := range ofPods {
 		ordinal, ids := subject.FirstOrdinal+i, found.named(peerURLTaken).members()
-		if failures := found.named(unreadMemberList...); len(ids) == 0 && len(failures) > 0 {
+		if failure, failed := found.failedRead(next); failed {
 			return stop.withText("cannot read the member list for %s, so repeat the check: %s. Seen: %s (%s)",
-				subject.podName(ordinal), failures[0].Sentence, failures[0].Seen, failures[0].Name)
+				subject.podName(ordinal), failure.Sentence, failure.Seen, failure.Name)
 		}
 		if len(ids) == 0 {
 			verdicts = append(verdicts, stop.withText("found no member with the peer URL of %s, %s. Compare it with `etcdctl member list`",

@@ -109,6 +109,8 @@ func TestFindings(t *testing.T) {
 		"member without a pod":   {judgeMembers(subject, others, []findings{taken("a1")}), stop, "belong to no pod: b2."},
 		"no member responds":     {judgeMembers(subject, others, []findings{found("no-cluster", stop), taken("b2")}), stop, "cannot read the member list for etcd-4"},
 		"quorum is lost":         {judgeMembers(subject, others, []findings{taken("a1"), found("no-quorum", stop)}), stop, "(no-quorum)"},
+		"login is denied":        {judgeMembers(subject, others, []findings{found("no-user", stop)}), stop, "(no-user)"},
+		"stop of every pod":      {judgeMembers(subject, found("v2-keys", stop), []findings{found("v2-keys", stop)}), stop, "found no member"},
 	})
 }
 
