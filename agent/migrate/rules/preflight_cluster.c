@@ -325,7 +325,7 @@ static bool has_unknown_manager(const struct preflight_facts *facts, size_t memb
 static const struct preflight_row rows[] = {
     {SEVERITY_STOP, "no-cluster", WHEN(.custom = no_member_responds), SEEN_ENDPOINTS,
      .sentence = "no etcd member responds at the given endpoints",
-     .fix = "on the source, check that its members are running:",
+     .fix = "check that the cluster's members are running:",
      .paste = "etcdctl endpoint status --cluster --write-out=table"},
     {SEVERITY_STOP, "no-quorum", WHEN(.holds = has_no_quorum), SEEN_ENDPOINTS,
      .sentence = "the cluster has no quorum, so it cannot add a member",
