@@ -32,6 +32,15 @@ def town(tmp_path_factory):
         yield lab
 
 
+@pytest.fixture(autouse=True)
+def logs_after_a_failure(town, request):
+    yield
+    report = getattr(request.node, "report", None)
+    if report is not None and report.failed:
+        print(town.tails())
+        print(town.kubectl("describe", "pods", "--all-namespaces", check=False))
+
+
 def image_3_4(etcd, folder):
     """Debian's is no static program."""
     files = {**people(), **with_libraries(etcd), "/usr/local/bin/etcd": etcd, "/var/lib/etcd": None}
