@@ -26,14 +26,15 @@ enum peer_dial peer_dials_judge(const struct voter_links *earlier, const struct 
 {
     const struct peer_links *links = &later->of[from];
     struct round_trip before = probes_of(&earlier->of[from], to), after = probes_of(links, to);
+    /* The counters start again with each etcd process. */
+    bool has_probes = can_compare(earlier, later, from) && after.samples > 0 && after.samples >= before.samples &&
+                      after.total_s >= before.total_s;
 
     if (!links->is_known)
         return DIAL_UNKNOWN;
     if (!member_id_is_among(to, links->connected, links->count))
-        return DIAL_FAILS;
-    /* The counters start again with each etcd process. */
-    if (!can_compare(earlier, later, from) || after.samples == 0 || after.samples < before.samples ||
-        after.total_s < before.total_s)
+        return has_probes && after.samples == before.samples ? DIAL_PROBED : DIAL_FAILS;
+    if (!has_probes)
         return DIAL_PENDING;
     return after.samples == before.samples || after.total_s > before.total_s ? DIAL_WORKS : DIAL_FAILS;
 }

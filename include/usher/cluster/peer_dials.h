@@ -3,7 +3,10 @@
  *
  * etcd lowers its peer gauge when a dial fails. But the gauge stays set if the URL leads to an HTTP server that is no
  * peer port, such as a client port or a proxy. etcd's prober shows that case. It uses the peer transport, and starts
- * over with each change of the URL. Until a probe succeeds, it records a round-trip time of zero every 5 s. */
+ * over with each change of the URL. Until a probe succeeds, it records a round-trip time of zero every 5 s.
+ *
+ * The gauge can also stay 0 although the URL works: a message to the member's previous address can time out after the
+ * streams are up again. The prober shows that case too, because it records only every 30 s while it succeeds. */
 #pragma once
 
 #include "usher/cluster/member_list.h"
@@ -23,6 +26,7 @@ enum peer_dial {
     DIAL_UNKNOWN = 0, /* that voter has not reported its connections */
     DIAL_FAILS,
     DIAL_PENDING, /* the gauge is set, but there is no earlier read to compare the probes with */
+    DIAL_PROBED,  /* the gauge is 0, but the prober reaches a peer port at that URL, which may be another etcd's */
     DIAL_WORKS,
 };
 

@@ -79,12 +79,31 @@ static void a_lowered_gauge_needs_no_second_read(void **state)
     assert_true(peer_dials_gap_is_over(&earlier, &later));
 }
 
+static void only_a_prober_that_succeeds_contradicts_a_lowered_gauge(void **state)
+{
+    (void)state;
+    read_at(&earlier, 0, 4, 0.5);
+    read_at(&later, DIALS_GAP_MIN_MS, 4, 0.5);
+    later.of[FROM].count = 0;
+    assert_int_equal(verdict(), DIAL_PROBED);
+    later.at_ms--; /* too early for a failed probe to show */
+    assert_int_equal(verdict(), DIAL_FAILS);
+    read_at(&later, DIALS_GAP_MIN_MS, 6, 0.6); /* a prober that fails now records its last round-trip time */
+    later.of[FROM].count = 0;
+    assert_int_equal(verdict(), DIAL_FAILS);
+    read_at(&earlier, 0, 0, 0);
+    read_at(&later, DIALS_GAP_MIN_MS, 0, 0);
+    later.of[FROM].count = 0;
+    assert_int_equal(verdict(), DIAL_FAILS);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_probes_decide_while_the_gauge_is_set),
         cmocka_unit_test(a_missing_read_proves_nothing),
         cmocka_unit_test(a_lowered_gauge_needs_no_second_read),
+        cmocka_unit_test(only_a_prober_that_succeeds_contradicts_a_lowered_gauge),
     };
     return cmocka_run_group_tests_name("peer_dials", tests, NULL, NULL);
 }

@@ -255,7 +255,9 @@ static void a_changed_entry_needs_every_voter_that_reports(void **state)
     static const enum peer_dial cases[][3] = {
         {DIAL_WORKS, DIAL_WORKS, DIAL_WORKS},     {DIAL_WORKS, DIAL_UNKNOWN, DIAL_WORKS},
         {DIAL_WORKS, DIAL_PENDING, DIAL_PENDING}, {DIAL_WORKS, DIAL_FAILS, DIAL_FAILS},
-        {DIAL_FAILS, DIAL_PENDING, DIAL_FAILS},
+        {DIAL_FAILS, DIAL_PENDING, DIAL_FAILS},   {DIAL_PROBED, DIAL_WORKS, DIAL_WORKS},
+        {DIAL_PROBED, DIAL_PROBED, DIAL_FAILS},   {DIAL_PROBED, DIAL_UNKNOWN, DIAL_FAILS},
+        {DIAL_PROBED, DIAL_FAILS, DIAL_FAILS},    {DIAL_PROBED, DIAL_PENDING, DIAL_PENDING},
     };
     struct fixture *b = fixture_new();
 

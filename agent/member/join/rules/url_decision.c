@@ -46,14 +46,17 @@ enum tri url_is_connected(const struct url_facts *facts)
 {
     if (any_voter_reports(facts, DIAL_WORKS) || any_voter_reports(facts, DIAL_PENDING))
         return TRI_YES;
-    return any_voter_reports(facts, DIAL_FAILS) ? TRI_NO : TRI_UNKNOWN;
+    return any_voter_reports(facts, DIAL_FAILS) || any_voter_reports(facts, DIAL_PROBED) ? TRI_NO : TRI_UNKNOWN;
 }
 
 enum peer_dial url_judge_entry(const struct url_facts *facts)
 {
     if (any_voter_reports(facts, DIAL_FAILS))
         return DIAL_FAILS;
-    return any_voter_reports(facts, DIAL_PENDING) ? DIAL_PENDING : DIAL_WORKS;
+    if (any_voter_reports(facts, DIAL_PENDING))
+        return DIAL_PENDING;
+    /* A probe does not say whose peer port has answered. Another voter's gauge does. */
+    return any_voter_reports(facts, DIAL_PROBED) && !any_voter_reports(facts, DIAL_WORKS) ? DIAL_FAILS : DIAL_WORKS;
 }
 
 /* This keeps a wrong URL from spreading to a second member. */

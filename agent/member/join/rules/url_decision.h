@@ -63,7 +63,8 @@ bool url_entry_is_stale(const struct url_facts *facts);
 enum tri url_is_connected(const struct url_facts *facts);
 
 /* Judges a changed entry: DIAL_FAILS or DIAL_PENDING if that holds for any other voter, and DIAL_WORKS otherwise. A
- * voter that does not report its connections may be down, and is not waited for. */
+ * voter that does not report its connections may be down, and is not waited for. DIAL_PROBED counts as DIAL_WORKS if
+ * another voter reports that, and else as DIAL_FAILS. */
 enum peer_dial url_judge_entry(const struct url_facts *facts);
 
 /* Decides while our etcd is stopped, and may start. URL_WAIT delays that start; it has been delayed for `delayed_ms`.
