@@ -32,6 +32,11 @@ class Node(Machine):
         self.number = number
         super().__init__(f"n{number}", lab.folder / f"n{number}", f"{lab.cgroup}/n{number}")
 
+    def power_on(self):
+        """Each level of cgroups divides the CPU time again. With equal shares, busy cores would leave the pods too little to keep etcd's deadlines."""
+        super().power_on()
+        self.cgroup.prefer()
+
 
 class Lab:
     """A cluster: one control machine and some nodes. `domain` is its DNS domain (give two that get linked different ones); `node_grace_s`

@@ -32,6 +32,7 @@ class Cgroup:
     machine's own get one beside the groups of its pods. (That case was tried without a kubelet so far; hybrid is what was used.)"""
 
     LEAF = "machine"
+    CPU_PREFERENCE = 4
 
     def __init__(self, name):
         self.name = name  # "/usher-lab-0/n1"
@@ -58,6 +59,14 @@ class Cgroup:
                 for group in (folder.parent, folder):
                     for name in ("cpuset.cpus", "cpuset.mems"):
                         (group / name).write_text((group.parent / name).read_text())
+
+    def prefer(self):
+        """While the cores are busy, this group and its parent each get CPU_PREFERENCE times the share of a sibling."""
+        name, default = ("cpu.weight", 100) if self.is_version_2 else ("cpu.shares", 1024)
+        for folder in self.folders:
+            for group in (folder.parent, folder):
+                if (group / name).exists():  # in version 1, only one hierarchy has the controller
+                    (group / name).write_text(str(self.CPU_PREFERENCE * default))
 
     def pass_controllers_on(self, folder):
         """The kubelet wants all of these in the group that it is given, and hands them on to its pods."""
