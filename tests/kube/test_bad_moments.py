@@ -12,7 +12,7 @@ def test_scaled_down_while_the_api_server_restarts(alone):
     """3 -> 1, and in that second the API server goes. Both that leave wait for its word while their etcd runs: one member stays, and serves."""
     # The chart's own limits: on a busy machine, the API server may need more than the tests' usual 20 s to start.
     release, lab = alone.install(3, terminationGracePeriodSeconds=300, usher__leaveTimeoutSeconds=280), alone.lab
-    writer = release.write()
+    writer, first = release.write(), release.ids()["etcd-0"]
     some_writes(release, writer)
     for pod in release.pods():
         release.signal(pod, "usher", "SIGSTOP")  # the hooks wait for them, so that nobody asks before the API server is away
@@ -23,9 +23,9 @@ def test_scaled_down_while_the_api_server_restarts(alone):
     for container in frozen:
         lab.nodes[1].run("ctr", "-n", "k8s.io", "tasks", "kill", "-s", "SIGCONT", container)
     lab.api_start()
-    release.wait_ready(1)
-    assert len(release.members()) == 1 and len(release.await_events("Left", 2)) == 2
+    # The events `Left` are not asserted: an event is sent once, and an API server that is still starting may drop it.
     release.check(1, writer)
+    assert release.ids() == {"etcd-0": first}
 
 
 @pytest.mark.slow
