@@ -94,7 +94,8 @@ def test_only_a_bootstrap_waits_for_the_secrets_of_restore_from(bed, secrets, mi
 
 @pytest.mark.parametrize("name, value, cause", [
     ("USHER_SNAPSHOT_RECIPIENTS", "age1short", "USHER_SNAPSHOT_RECIPIENTS"), ("USHER_S3_IDENTITY", "irsa", "USHER_S3_IDENTITY"),
-    ("USHER_SNAPSHOT_EVERY", "daily", "USHER_SNAPSHOT_EVERY"), ("USHER_SNAPSHOT_TO", "", "needs --snapshot-to")])
+    ("USHER_SNAPSHOT_EVERY", "daily", "USHER_SNAPSHOT_EVERY"), ("USHER_SNAPSHOT_TO", "", "needs --snapshot-to"),
+    ("USHER_SNAPSHOT_NAMESPACE", "production", "belongs to the namespace")])
 def test_an_invalid_backup_setting_does_not_stop_etcd(bed, secrets, name, value, cause):
     pod, = bed.set(1, leave="asked")
     pod.env_extra |= {**secrets.backup_env, name: value}
@@ -109,6 +110,13 @@ def test_an_invalid_backup_setting_does_not_stop_etcd(bed, secrets, name, value,
         assert run_in(pod, "snapshot", LOCATION).returncode == 2
     pod.stop()
     assert not secrets.server.objects["backups"]
+
+
+def test_backups_are_taken_in_the_namespace_of_the_location(bed, secrets):
+    pod, = bed.set(1, leave="asked")
+    pod.env_extra |= {**secrets.backup_env, "USHER_SNAPSHOT_NAMESPACE": "production", "POD_NAMESPACE": "production"}
+    back_up_key(pod.start_and_wait(), "saved")
+    assert secrets.server.objects["backups"]
 
 
 def test_an_invalid_variable_fails_only_the_commands_that_need_it(bed, secrets):

@@ -61,7 +61,7 @@ var settings = anyOf(strings.Fields(`
 	keep-archives min-voters ghost-after orphan-after janitor-after promote-orphans promote-samples restart-hung-after leader-disk
 	leader-preference leader-side enable-auth cacert cert tls-server-name defrag-at shrink-at restore-from restore-bump s3-endpoint
 	s3-region s3-addressing s3-identity snapshot-at snapshot-changes snapshot-compress snapshot-every snapshot-keep
-	snapshot-keep-for snapshot-to listen-peer-urls listen-client-urls listen-metrics-urls advertise-client-urls
+	snapshot-keep-for snapshot-namespace snapshot-to listen-peer-urls listen-client-urls listen-metrics-urls advertise-client-urls
 	initial-advertise-peer-urls initial-cluster initial-cluster-state heartbeat-interval election-timeout snapshot-count
 	quota-backend-bytes max-request-bytes max-learners auto-compaction-mode auto-compaction-retention feature-gates
 	strict-reconfig-check force-new-cluster pre-vote auto-tls peer-auto-tls client-cert-auth peer-client-cert-auth cert-file
