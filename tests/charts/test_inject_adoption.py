@@ -122,6 +122,12 @@ def test_a_new_cluster_needs_its_own_backup_location(site):
     assert "s3://backups/second" in render(site, "--new-cluster", "--env=USHER_SNAPSHOT_TO=s3://backups/second")
 
 
+def test_the_location_of_the_file_is_bound_to_its_namespace(site):
+    adopt(site, "--env=USHER_SNAPSHOT_TO=s3://backups/first", "--checked=location")
+    assert saved(site)["namespace"] and agent_variables(render(site))["USHER_SNAPSHOT_NAMESPACE"] == saved(site)["namespace"]
+    assert "USHER_SNAPSHOT_NAMESPACE" not in agent_variables(render(site, "--env=USHER_SNAPSHOT_TO=s3://backups/second"))
+
+
 def test_the_first_file_of_a_cluster_with_agents_keeps_its_backups(site):
     running = stateful_set("etcd", len(site.pods))
     sidecar = charts.containers_of(running["spec"]["template"]["spec"])["usher"]

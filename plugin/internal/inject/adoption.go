@@ -18,7 +18,11 @@ import (
 	"etcd-usher/plugin/internal/inject/plan"
 )
 
-const clusterIDVariable = "USHER_EXPECT_CLUSTER_ID"
+const (
+	clusterIDVariable = "USHER_EXPECT_CLUSTER_ID"
+	locationVariable  = "USHER_SNAPSHOT_TO"
+	namespaceVariable = "USHER_SNAPSHOT_NAMESPACE"
+)
 
 // loadAdoption puts the file's flags before those of the command line. It returns nil if --check is to create the file.
 func (i *inject) loadAdoption() (*adoption.File, error) {
@@ -68,18 +72,26 @@ func (f *flags) adopted(file *adoption.File) plan.Options {
 	options.Saved = file.Etcd
 	if f.mode != checkCluster && !f.isNewCluster {
 		options.Env = map[string]string{clusterIDVariable: file.ClusterID}
+		// The agent has to compare the namespaces, because Helm does not tell a post-renderer that of the release.
+		if f.usesLocationOf(file) {
+			options.Env[namespaceVariable] = file.Namespace
+		}
 		maps.Copy(options.Env, f.options.Env)
 	}
 	return options
 }
 
+func (f *flags) usesLocationOf(file *adoption.File) bool {
+	location := f.options.Env[locationVariable]
+	return file != nil && location != "" && slices.Contains(file.Flags, "--env="+locationVariable+"="+location)
+}
+
 // refuseSharedLocation keeps a new cluster from writing into the backups of the one that the file describes.
 func (f *flags) refuseSharedLocation(file *adoption.File) error {
-	location := f.options.Env["USHER_SNAPSHOT_TO"]
-	isShared := file != nil && location != "" && slices.Contains(file.Flags, "--env=USHER_SNAPSHOT_TO="+location)
-	if isShared && f.isNewCluster && f.mode != checkCluster && !f.options.HasChecked("location") {
-		return cli.Refusef("the new cluster would write its backups to %s, as the cluster of %s does. Pass --env=USHER_SNAPSHOT_TO= with an "+
-			"empty location. If no other cluster uses this one, pass --checked=location.", location, f.adoptionFile)
+	if f.usesLocationOf(file) && f.isNewCluster && f.mode != checkCluster && !f.options.HasChecked("location") {
+		return cli.Refusef("the new cluster would write its backups to %s, as the cluster of %s does. Choose a location without backups, "+
+			"and pass it with --env=USHER_SNAPSHOT_TO=LOCATION. If no other cluster uses this one, pass --checked=location.",
+			f.options.Env[locationVariable], f.adoptionFile)
 	}
 	return nil
 }
@@ -125,8 +137,8 @@ func (i *inject) adoptionOf(job injection, set *plan.Set) *check.Adoption {
 		words = append(words, "--run-as-user="+set.LearnedUser)
 	}
 	file.Flags = flagsToSave(words)
-	result := &check.Adoption{File: i.adoptionFile, Save: func(clusterID string) error {
-		file.ClusterID = clusterID
+	result := &check.Adoption{File: i.adoptionFile, Save: func(namespace, clusterID string) error {
+		file.Namespace, file.ClusterID = namespace, clusterID
 		text, err := file.Text()
 		if err == nil {
 			err = os.WriteFile(i.adoptionFile, text, 0o644)
@@ -137,7 +149,7 @@ func (i *inject) adoptionOf(job injection, set *plan.Set) *check.Adoption {
 		return nil
 	}}
 	if job.adopted != nil && !i.isNewCluster {
-		result.ClusterID = job.adopted.ClusterID
+		result.Namespace, result.ClusterID = job.adopted.Namespace, job.adopted.ClusterID
 	}
 	return result
 }

@@ -23,6 +23,7 @@ const version = 1
 // File describes the adoption of one StatefulSet.
 type File struct {
 	StatefulSet string         `json:"statefulSet"`
+	Namespace   string         `json:"namespace"` // in which the check ran; may be empty
 	ClusterID   string         `json:"clusterID"` // hexadecimal
 	Flags       []string       `json:"flags"`     // each as --NAME=VALUE
 	Etcd        *startup.Start `json:"etcd"`      // nil if the chart's command or --command starts etcd
@@ -106,6 +107,7 @@ func (f File) Text() ([]byte, error) {
 	sections := []section{
 		{"Written by `kubectl usher inject --check --adoption FILE`. Commit it, and pass it with --adoption in every upgrade.",
 			map[string]any{"version": version, "statefulSet": f.StatefulSet}},
+		{"Only pods in this namespace write to the backup location of this file.", map[string]any{"namespace": f.Namespace}},
 		{"A pod without this cluster's data joins this cluster, or waits. Only --new-cluster lets it bootstrap another.",
 			map[string]any{"clusterID": f.ClusterID}},
 		{"The flags of `inject`. You can edit them. Those on its command line come after these.",

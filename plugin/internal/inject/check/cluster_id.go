@@ -20,9 +20,10 @@ import (
 // Adoption connects the check of a StatefulSet with its adoption file.
 type Adoption struct {
 	File      string
+	Namespace string // the one that the file has; may be empty
 	ClusterID string // the one that the file has; empty if any cluster may be adopted
 	// Save is called if no verdict says stop. Its error is a complete message.
-	Save func(clusterID string) error
+	Save func(namespace, clusterID string) error
 }
 
 func (c *checker) checkClusterID(ctx context.Context) error {
@@ -45,7 +46,7 @@ func (c *checker) checkClusterID(ctx context.Context) error {
 			return cli.Failf("cannot read the ConfigMap %s. %s", recordName(c.site.Set), c.State())
 		}
 	}
-	c.report(ctx, judgeClusterID(*adopted, c.clusterID, replaced))
+	c.report(ctx, judgeClusterID(*adopted, c.subject.Namespace, c.clusterID, replaced))
 	return nil
 }
 
@@ -53,7 +54,7 @@ func (c *checker) saveAdoption(context.Context) error {
 	if c.subject.Adoption == nil || c.isStopped {
 		return nil
 	}
-	if err := c.subject.Adoption.Save(c.clusterID); err != nil {
+	if err := c.subject.Adoption.Save(c.subject.Namespace, c.clusterID); err != nil {
 		return err
 	}
 	c.Sayf("Saved %s. Commit it, and pass --adoption=%[1]s in every upgrade.", c.subject.Adoption.File)
@@ -87,9 +88,12 @@ func judgeMissingClusterID(checked answer) []verdict {
 }
 
 // judgeClusterID notices a wrong context or namespace. `replaced` has the clusters that a restore has replaced.
-func judgeClusterID(adopted Adoption, running, replaced string) []verdict {
+func judgeClusterID(adopted Adoption, namespace, running, replaced string) []verdict {
 	isSeparator := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	switch {
+	case adopted.Namespace != "" && adopted.Namespace != namespace: // a static bootstrap may give both the same ID
+		return stop.withText("%s is for the namespace %s, but this is %s. Each cluster needs its own file and backup location. "+
+			"If the file is to be for this cluster from now on, pass --new-cluster", adopted.File, adopted.Namespace, namespace)
 	case adopted.ClusterID == "" || adopted.ClusterID == running:
 		return ok.withText("the cluster ID is %s", running)
 	case slices.Contains(strings.FieldsFunc(replaced, isSeparator), adopted.ClusterID):

@@ -172,3 +172,9 @@ func judgeLocation(location string, listed answer) []verdict {
 	return stop.withText("%s already has backups. A copy or an earlier installation can have this cluster's ID, and a restore would take its data. "+
 		"Use an empty location. If the backups are this cluster's own, pass --checked=location", location)
 }
+
+// writesTo is false for an agent with the adoption file of another namespace, because that agent takes no backups.
+func writesTo(live *appsv1.StatefulSet, location string) bool {
+	owner := site.AgentVariable(live, "USHER_SNAPSHOT_NAMESPACE")
+	return site.AgentVariable(live, "USHER_SNAPSHOT_TO") == location && (owner == "" || owner == live.Namespace)
+}

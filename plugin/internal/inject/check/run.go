@@ -179,8 +179,7 @@ func (c *checker) checkSettings(ctx context.Context) error {
 func (c *checker) checkLocation(ctx context.Context) error {
 	c.report(ctx, judgeDroppedBackups(c.subject, c.live))
 	location := c.subject.forPod(c.subject.BackupLocation, c.subject.FirstOrdinal)
-	isOwn := site.AgentVariable(c.live, "USHER_SNAPSHOT_TO") == c.subject.BackupLocation
-	if location == "" || isOwn || c.subject.Options.HasChecked("location") {
+	if location == "" || writesTo(c.live, c.subject.BackupLocation) || c.subject.Options.HasChecked("location") {
 		return nil
 	}
 	c.Progressf("listing %s", location)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -94,7 +95,16 @@ func (r *reader) readInjected(live *appsv1.StatefulSet, pods []corev1.Pod) (plan
 		return plan.Running{}, errors.New("no pod with a command from `inject` is ready")
 	}
 	ofPod, err := chartOf(live.Name, pods[index].Spec, r.Set.Etcd.Name)
-	return plan.Running{Injected: &ofPod.Container}, err
+	return plan.Running{Injected: &ofPod.Container, User: userOfAgent(&pods[index], r.Set.Etcd.Name)}, err
+}
+
+// userOfAgent returns the user that an earlier `inject` gave the agent, because the pod does not name that of etcd.
+func userOfAgent(pod *corev1.Pod, etcdName string) string {
+	agent, etcd := site.Container(&pod.Spec, site.SidecarContainer), site.Container(&pod.Spec, etcdName)
+	if agent == nil || etcd == nil || namesUser(pod, etcd) || agent.SecurityContext == nil || agent.SecurityContext.RunAsUser == nil {
+		return ""
+	}
+	return strconv.FormatInt(*agent.SecurityContext.RunAsUser, 10)
 }
 
 func hasAgent(pod corev1.Pod) bool { return site.Container(&pod.Spec, site.SidecarContainer) != nil }

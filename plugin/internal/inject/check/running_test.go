@@ -182,6 +182,42 @@ func TestOnlyAReadyPodShowsTheInjectedCommand(t *testing.T) {
 	}
 }
 
+func TestTheAgentShowsTheUserOfEtcdUnlessThePodNamesOne(t *testing.T) {
+	for podUser, want := range map[*int64]string{nil: "1001", new(int64(1001)): ""} {
+		pod := fake.Pod("kv-0")
+		pod.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsUser: podUser}
+		pod.Spec.Containers = []corev1.Container{{Name: "store"}}
+		pod.Spec.InitContainers = []corev1.Container{
+			{Name: site.SidecarContainer, SecurityContext: &corev1.SecurityContext{RunAsUser: new(int64(1001))}},
+		}
+		c := scriptedCluster(scripted)
+		c.SetPods(pod)
+		if running, _ := readRunning(t, c, scripted); running.User != want {
+			t.Errorf("got the user %q, want %q", running.User, want)
+		}
+	}
+}
+
+func TestAFileOfAnotherNamespaceStopsDespiteAnEqualID(t *testing.T) {
+	adopted := Adoption{File: "usher.yaml", Namespace: "production", ClusterID: "c1"}
+	if !stops(judgeClusterID(adopted, "staging", "c1", "")) || stops(judgeClusterID(adopted, "production", "c1", "")) {
+		t.Error("only the check in staging should stop")
+	}
+}
+
+func TestALocationIsOwnOnlyInItsNamespace(t *testing.T) {
+	for owner, want := range map[string]bool{"": true, "staging": true, "production": false} {
+		live := &appsv1.StatefulSet{}
+		live.Namespace = "staging"
+		live.Spec.Template.Spec.InitContainers = []corev1.Container{{Name: site.SidecarContainer, Env: []corev1.EnvVar{
+			{Name: "USHER_SNAPSHOT_TO", Value: "s3://backups/kv"}, {Name: "USHER_SNAPSHOT_NAMESPACE", Value: owner},
+		}}}
+		if got := writesTo(live, "s3://backups/kv"); got != want {
+			t.Errorf("with the namespace %q: got %v, want %v", owner, got, want)
+		}
+	}
+}
+
 func TestTheFileIsSavedOnlyForTheRightCluster(t *testing.T) {
 	for name, test := range map[string]struct {
 		inFile, result, replaced, replicas string
@@ -200,7 +236,7 @@ func TestTheFileIsSavedOnlyForTheRightCluster(t *testing.T) {
 			c.On("check-members", fake.Prints(test.result))
 			c.On("get configmap kv-usher", fake.JSON(corev1.ConfigMap{Data: map[string]string{"replaced": test.replaced}}))
 			subject, saved := subjectOf(t, given.Spec("replicas: "+test.replicas), plan.Options{}), ""
-			subject.Adoption = &Adoption{File: "usher.yaml", ClusterID: test.inFile, Save: func(id string) error { saved = id; return nil }}
+			subject.Adoption = &Adoption{File: "usher.yaml", ClusterID: test.inFile, Save: func(_, id string) error { saved = id; return nil }}
 			if done := run(t, c, subject, ""); saved != test.saved || (done.Code == cli.Success) != (saved != "") {
 				t.Errorf("saved %q:\n%s", saved, done.Out)
 			}
