@@ -96,7 +96,8 @@ def test_another_file_is_never_overwritten(site):
 
 def test_the_agent_is_removed_without_the_script(site):
     site.manifests.container(command=["sh", "-c"], args=["exec etcd " + " ".join(site.manifests.etcd["args"])],
-                             lifecycle={"preStop": {"exec": {"command": ["/leave"]}}})
+                             lifecycle={"preStop": {"exec": {"command": ["/leave"]}}}, livenessProbe={"exec": {"command": ["/check"]}},
+                             readinessProbe={"exec": {"command": ["/check"]}}, startupProbe={"tcpSocket": {"port": 2379}})
     site.manifests.env(ETCD_INITIAL_CLUSTER_STATE="new")
     site.kubectl.on("exec etcd-0 sh", prints("found"))
     adopt(site, "--checked=prestop")
@@ -105,6 +106,9 @@ def test_the_agent_is_removed_without_the_script(site):
     etcd = containers["store"]
     assert len(objects) == len(site.manifests.objects) and "usher" not in containers and etcd["lifecycle"] == {}
     assert etcd["command"][0] == "etcd" and charts.env_of(etcd)["ETCD_INITIAL_CLUSTER_STATE"] == "existing"
+    assert {key for key in etcd if key.endswith("Probe")} == {"readinessProbe", "startupProbe"}
+    members = charts.env_of(etcd)["ETCD_INITIAL_CLUSTER"].split(",")
+    assert [member.split("=")[0] for member in members] == [pod["metadata"]["name"] for pod in site.pods]
 
 
 def test_etcd_without_the_agent_does_not_get_the_password_of_root(site):

@@ -49,6 +49,21 @@ def test_a_script_is_replaced_and_every_member_survives_the_removal(town, namesp
     installation.remove_agent()
     release.wait_serving()
     assert members_of(release) == members and quotas(release) == {33554432}
+    replace_by_hand(release, "kv-3", "member3")
+
+
+def replace_by_hand(release, pod, name):
+    """What `etcdctl member remove` and `member add` do after a lost volume. The new member needs --initial-cluster."""
+    def is_accepted(path, body):
+        try:
+            return call(release.address("kv-0"), f"/v3/cluster/member/{path}", body)
+        except RuntimeError:  # etcd refuses a change for some seconds after a member has restarted
+            return None
+    old = members_of(release)[name]
+    release.lab.wait(lambda: is_accepted("remove", {"ID": old}), f"{name} is removed")
+    release.lab.wait(lambda: is_accepted("add", {"peerURLs": [f"http://{pod}.kv:2380"]}), f"{name} is added")
+    release.lose_volume(pod)
+    release.lab.wait(lambda: members_of(release).get(name, old) != old, f"{name} has started")
 
 
 def test_a_configuration_file_is_read_without_a_shell(town, namespace, tmp_path):

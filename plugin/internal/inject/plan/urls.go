@@ -69,6 +69,22 @@ func ForPod(text, set string, ordinal int) string {
 	return strings.NewReplacer("$(POD_NAME)", set+"-"+number, "$(POD_INDEX)", number).Replace(text)
 }
 
+// InitialCluster returns --initial-cluster for all replicas, in the syntax of a container's `value`. It returns nothing
+// if a name or a peer URL has a part that only its own pod knows, such as the address.
+func (s *Set) InitialCluster() string {
+	var entries []string
+	for i := range s.Chart.Replicas {
+		for url := range strings.SplitSeq(s.Agent.PeerURL, ",") {
+			entries = append(entries, ForPod(s.Agent.Name+"="+url, s.Document.Name, int(s.Spec.Ordinals.Start)+i))
+		}
+	}
+	list := strings.Join(entries, ",")
+	if strings.Contains(strings.ReplaceAll(list, "$(POD_NAMESPACE)", ""), "$(") {
+		return ""
+	}
+	return list
+}
+
 // registeredURL returns the first pod's URL in --initial-cluster, if it has exactly one, and the input reveals it.
 func (p *planner) registeredURL() string {
 	key := p.forFirstPod(p.Etcd.Settings["ETCD_NAME"]) + "="
