@@ -33,7 +33,8 @@ func (in *input) selectSets() (selected []*planner, unchanged []string, err erro
 	case in.err != nil:
 		err = in.err
 	case len(names) == 0:
-		err = errors.New("the input has no StatefulSet (apps/v1) that runs etcd. Check that the chart's etcd is enabled, and is not a Deployment")
+		err = errors.New("the input has no StatefulSet (apps/v1) that runs etcd. Check that the chart's etcd is enabled, and is not a Deployment. " +
+			"If a script starts it, name the StatefulSet with --set")
 	case in.options.Set != "" && !slices.Contains(names, in.options.Set):
 		err = fmt.Errorf("the input has no etcd StatefulSet %q. It has: %s", in.options.Set, strings.Join(names, ", "))
 	case in.options.Command != "" && len(selected) > 1:
@@ -126,6 +127,9 @@ func evidenceIn(container manifest.Container) evidence {
 }
 
 func (p *planner) startsMemberByScript(container manifest.Container) bool {
-	return etcdImage.MatchString(container.Image) && !isProxy(container) &&
-		mentions("advertise-peer-urls", container.Words(), p.filesOf(container, p.Pod(), ""))
+	texts := []any{container.Words(), p.filesOf(container, p.Pod(), "")}
+	isLikely := etcdImage.MatchString(container.Image) && mentions("advertise-peer-urls", texts)
+	// A single member needs no peer URL. A client URL alone is enough only if the user has named this StatefulSet.
+	isNamed := p.options.Set == p.Document.Name && mentions("listen-client-urls", texts)
+	return !isProxy(container) && (isLikely || isNamed)
 }

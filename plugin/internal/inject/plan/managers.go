@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -37,6 +38,32 @@ func (p *planner) refuseOtherManagers() {
 			}
 		}
 	}
+}
+
+// refuseCleaners refuses an init container that may delete etcd's data. It may do so for each member that lacks a file
+// of the start script, which no longer runs.
+func (p *planner) refuseCleaners() {
+	if p.Start == nil && !(p.options.IsAdoption && p.Etcd.HasScript) {
+		return
+	}
+	for _, container := range p.Pod().InitContainers {
+		mountsData := slices.ContainsFunc(container.VolumeMounts, func(mount manifest.Mount) bool { return p.HasData(mount.Name) && !mount.ReadOnly })
+		if mountsData && slices.ContainsFunc(p.commandsOf(container, p.Pod()), deletesFiles) {
+			p.refuseUnlessChecked("container/"+container.Name, "the init container %s deletes or moves files, and mounts etcd's data. "+
+				"If it depends on a file that the start script writes, it deletes the data of each member that the agent adds or restores. "+
+				"Remove that step. If it never touches etcd's data, pass", container.Name)
+		}
+	}
+}
+
+// deletesFiles ignores the removal of lost+found, with which charts prepare a new volume.
+func deletesFiles(command []string) bool {
+	program := slices.IndexFunc(command, func(word string) bool { return word == "rm" || word == "mv" || strings.HasSuffix(word, "bin/rm") })
+	if program < 0 {
+		return slices.Contains(command, "-delete")
+	}
+	files := slices.DeleteFunc(slices.Clone(command[program+1:]), func(word string) bool { return strings.HasPrefix(word, "-") })
+	return len(files) != 1 || path.Base(files[0]) != "lost+found"
 }
 
 // refuseManager judges one container. `what` names it in the message, and in --checked.

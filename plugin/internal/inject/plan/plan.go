@@ -198,14 +198,18 @@ func (p *planner) decide() {
 	p.refuseOtherManagers()
 	// A step may depend on the results of all earlier ones.
 	for _, step := range []func(){
-		p.correctPeerURL, p.deriveMember, p.judgeEphemeralData, p.correctClientURL, p.deriveClientAccess, p.deriveCredentials,
-		p.addMountOptions, p.mountNamedFiles, p.warnOfClearText, p.deriveUser,
-		p.planPermissions, p.planService, p.planNetworkPolicies,
+		p.correctPeerURL, p.deriveMember, p.judgeEphemeralData, p.refuseCleaners, p.correctClientURL, p.deriveClientAccess,
+		p.deriveCredentials, p.addMountOptions, p.mountNamedFiles, p.warnOfClearText, p.deriveUser,
+		p.planPermissions, p.planNetworkPolicies,
 	} {
 		if p.isUnreadable || p.err != nil {
-			return
+			break
 		}
 		step()
+	}
+	// The Service does not depend on etcd's settings, so its refusal need not wait until those are known.
+	if p.err == nil && objectName.MatchString(p.Spec.ServiceName) {
+		p.planService()
 	}
 }
 

@@ -26,6 +26,12 @@ func dataIn(source string) given.Change {
 	return given.All(given.Spec("volumeClaimTemplates: null"), given.Pod("volumes: [{name: disk, "+source+"}]"))
 }
 
+// cleaner is a chart whose script is replaced, and whose init container runs `text` on the data volume.
+func cleaner(text string) given.Change {
+	return given.All(given.Etcd(fmt.Sprintf("command: [sh, -c], args: [%q]", "exec "+strings.ReplaceAll(given.Command, "$(POD_NAME)", "$HOSTNAME"))),
+		given.Pod(fmt.Sprintf("initContainers: [{name: tidy, command: [sh, -c, %q], volumeMounts: [{name: disk, mountPath: /v}]}]", text)))
+}
+
 var (
 	preStop   = given.Etcd("lifecycle: {preStop: {exec: {command: [/opt/prestop.sh]}}}")
 	bitnami10 = given.Bitnami("10.7.3")
@@ -78,6 +84,8 @@ var refusals = map[string]struct {
 		want: "the value of ETCD_WAL_DIR of secret/s is secret"},
 	"later variable": {input: given.All(given.Env("ETCD_WAL_DIR", "$(LATER)"), given.Env("LATER", "/data/wal")), want: "the value of LATER is secret"},
 	"constant name":  {input: given.Flag("name", "etcd"), want: `--name is "etcd"`},
+	"single member in a script": {input: given.Etcd("image: own/kv, ports: null, command: [sh, -c], args: ['exec etcd --listen-client-urls=http://0.0.0.0:2379']"),
+		options: Options{Set: "kv"}, want: "--name is not set"},
 	"no name":        {input: given.Flag("name", ""), want: "--name is not set"},
 	"bare peer name": {input: given.All(peerHost("$(ME)"), withoutMembers), want: "--checked=peer-url", remedy: new(checked("peer-url"))},
 	"URL in another variable": {input: given.All(peerHost("$(ME)"), given.AsVariables, given.Env("COPY", "$(ETCD_INITIAL_ADVERTISE_PEER_URLS)")),
@@ -104,6 +112,8 @@ var refusals = map[string]struct {
 	"trap":               {input: given.Job(`trap 'etcdctl member remove $ID' EXIT`), want: `"member remove"`},
 	"job with curl":      {input: given.Job("curl http://etcd/v3/cluster/member/add"), want: `"member add"`},
 	"restore":            {input: given.Pod("initContainers: [{name: load, command: [etcdutl, snapshot, restore]}]"), want: `container/load runs "snapshot restore"`},
+	"marker file":        {input: cleaner("[ -f /v/member_id ] || rm -rf /v/etcd"), want: "tidy deletes or moves files", remedy: new(checked("container/tidy"))},
+	"find as rm":         {input: cleaner("find /v -mindepth 1 -delete"), want: "tidy deletes or moves files"},
 	"Gardener":           {input: given.Container("name: backup, image: 'a/etcdbrctl:v1', args: [server]"), want: `"etcdbrctl server"`},
 	"script in a Secret": {input: given.All(secretScript, given.Container("name: side, volumeMounts: [{name: all}]"),
 		given.Pod("volumes: [{name: all, projected: {sources: [{secret: {name: start}}]}}]")), want: `container/side runs "member add"`},
@@ -168,12 +178,20 @@ func TestAllCausesAreReportedAtOnce(t *testing.T) {
 	}
 }
 
+func TestTheServiceIsJudgedEvenIfTheSettingsAreUnknown(t *testing.T) {
+	result, err := decide(t, given.Text(given.Flag("name", ""), given.Service("spec: {}")), Options{})
+	if err != nil || len(result.Refusals) != 2 || !strings.Contains(result.Refusals[1], "is not headless") {
+		t.Errorf("got %q and %v, want the name and the Service", result.Refusals, err)
+	}
+}
+
 // warnings has inputs that are accepted. If `want` is empty, the input only resembles one with a refusal or a warning.
 var warnings = map[string]struct {
 	input   given.Change
 	options Options
 	want    string
 }{
+	"lost+found":               {input: cleaner("rm -rf /v/lost+found; chown -R 1 /v")},
 	"image without a version":  {given.Etcd("image: quay.io/coreos/etcd@sha256:30ab"), Options{}, "has no version"},
 	"--check reads it":         {given.Etcd("image: quay.io/coreos/etcd@sha256:30ab"), Options{IsForCheck: true}, ""},
 	"etcd 3.30":                {given.Etcd("image: 'quay.io/coreos/etcd:v3.30.0'"), Options{}, ""},
