@@ -5,7 +5,7 @@ from pathlib import PurePosixPath
 import yaml
 from certificates import Authority
 from production import client_context
-from release import Release, client
+from release import Release, call, client
 
 NAMESPACE = "inject-namespace"  # render with this one
 IMAGE = "quay.io/coreos/etcd:v3.6.18"
@@ -32,6 +32,14 @@ class ManifestRelease(Release):
 
     def addresses(self):
         return [self._gateway(address) for address in super().addresses()]
+
+    @staticmethod
+    def same_hash(addresses):
+        """Compares the keys themselves, because the gateway of etcd 3.4 has no hash of a revision."""
+        everything = {"key": "AA==", "range_end": "AA=="}
+        revision = min(int(call(address, "/v3/kv/range", {**everything, "count_only": True})["header"]["revision"]) for address in addresses)
+        first, *others = (call(address, "/v3/kv/range", {**everything, "revision": str(revision)})["kvs"] for address in addresses)
+        return all(keys == first for keys in others)
 
     def wait_serving(self, others=()):
         addresses = [address for release in (self, *others) for address in release.addresses()]

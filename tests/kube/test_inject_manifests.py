@@ -39,6 +39,8 @@ def test_add_restart_scale_and_remove(town, namespace, tmp_path, name):
             installation.approve_replacement(pod)
     release.wait_rolled().check(size)
     assert len(pods_with_agent(release)) == size
+    if list(members) == ["default"]:  # --command has given the member its pod's name
+        members = {f"{release.name}-0": members["default"]}
     release.roll().check(size)
     release.scale(5).check(5)
     release.scale(size).check(size)

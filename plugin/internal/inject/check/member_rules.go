@@ -47,6 +47,12 @@ func (f findings) members() []string {
 	return slices.Compact(ids)
 }
 
+// relevantTo omits that a single member is unreachable at its peer URL. It has no peer yet, and by default listens only
+// on localhost, which the rollout changes. The agent tests that URL before it adds a member.
+func (f findings) relevantTo(replicas int) findings {
+	return slices.DeleteFunc(slices.Clone(f), func(each finding) bool { return replicas == 1 && each.Name == "member-elsewhere" })
+}
+
 func (f finding) isUnhealthyVoter() bool { return f.Name == "voter-spared" || f.Name == "voter-away" }
 
 func (f findings) hasUnhealthyVoter() bool { return slices.ContainsFunc(f, finding.isUnhealthyVoter) }
@@ -81,10 +87,13 @@ func judgeFindings(next findings) []verdict {
 // judgeMemberList takes the findings of the next pod, and those of the first pod if the former name no member. The next
 // pod's findings omit the members that already have an agent.
 func judgeMemberList(next, first findings) []verdict {
-	if len(next.members()) == 0 && !first.has(peerURLTaken) {
-		return stop.withText("the agent cannot read the member list. For credentials, pass --password-secret or --client-secret")
+	switch {
+	case len(next.members()) > 0 || first.has(peerURLTaken):
+		return ok.withText("the agent can read the member list")
+	case next.has("no-quorum"):
+		return stop.withText("the agent cannot read the member list without a quorum")
 	}
-	return ok.withText("the agent can read the member list")
+	return stop.withText("the agent cannot read the member list. For credentials, pass --password-secret or --client-secret")
 }
 
 // judgeAuthentication takes the exit code of `check-auth`, for an agent that would enable authentication.

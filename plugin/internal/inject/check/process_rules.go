@@ -101,7 +101,10 @@ func containerByAgent(output string) (container, error) {
 // member returns the only process that runs a member. With hostPID, a container also sees those of other clusters.
 func (c container) member() (startup.Process, error) {
 	members := slices.DeleteFunc(slices.Clone(c.processes), func(each startup.Process) bool { return !startup.IsMember(each.Arguments) })
-	if len(members) != 1 {
+	if len(members) == 0 { // without CAP_SYS_PTRACE, not even root can read the process of another user
+		return startup.Process{}, errors.New("no readable process runs a member. etcd may be restarting, or a script may have given it another user")
+	}
+	if len(members) > 1 {
 		return startup.Process{}, fmt.Errorf("%d processes named etcd run a member there, instead of one", len(members))
 	}
 	return members[0], nil

@@ -193,7 +193,7 @@ func (c *checker) checkMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.report(ctx, judgeFindings(next))
+	c.report(ctx, judgeFindings(next.relevantTo(site.Replicas(c.live))))
 	var first findings
 	if len(next.members()) == 0 {
 		if first, err = c.preflight(ctx, c.subject.FirstOrdinal); err != nil {
