@@ -72,7 +72,7 @@ func (a *approval) run(ctx context.Context, operands []string) error {
 	}
 	a.where, a.pod = target.Site, pod
 	if !slices.Contains(target.AgentPods, pod) {
-		return cli.Refusef("there is no pod %s in %s, or it is terminating. %s", pod, target.Place(), a.State())
+		return cli.Refusef("there is no pod %s with the agent in %s, or it is terminating. %s", pod, target.Place(), a.State())
 	}
 	question, err := a.review(ctx)
 	if err != nil {
