@@ -27,9 +27,13 @@ class Installation:
         self.release = ManifestRelease(lab, namespace, self.manifest)
         self.manifest.create_certificates(self.release, folder)
 
-    def usher(self, *words, text="", code=0):
+    def run(self, *words, text=""):
         done = subprocess.run([PLUGIN, *words], input=text, env=self.env, capture_output=True, text=True, timeout=400)
         print(done.stderr)
+        return done
+
+    def usher(self, *words, text="", code=0):
+        done = self.run(*words, text=text)
         assert done.returncode == code, done.stdout + done.stderr
         return done.stdout if code == 0 else done.stdout + done.stderr
 

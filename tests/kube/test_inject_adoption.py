@@ -88,6 +88,50 @@ def test_a_configuration_file_is_read_without_a_shell(town, namespace, tmp_path)
     assert members.items() < members_of(release).items() and quotas(release) == {33554432}
 
 
+def test_an_outdated_cluster_id_is_corrected_in_the_file(town, namespace, tmp_path):
+    installation = Installation(town, namespace, tmp_path, MANIFESTS["bare-names"])
+    release, file = installation.release, installation.adoption
+    members = installation.install()
+    installation.adopt()
+    installation.apply(installation.inject())
+    release.wait_rolled().check(3)
+
+    correct = file.read_text()
+    file.write_text(correct.replace(yaml.safe_load(correct)["clusterID"], "abc"))
+    installation.apply(installation.inject())
+    release.await_log("kv-2", "in an adoption file: clusterID")
+    town.wait(lambda: "(foreign-cluster)" in installation.run("status").stdout, "status names the cause", 60, 2)
+    file.write_text(correct)
+    installation.apply(installation.inject())
+    release.end_pods("kv-2")
+    release.wait_rolled().check(3)
+    assert members_of(release) == members
+
+
+def test_a_forgotten_post_renderer_with_an_empty_dir_ends_in_a_restore(town, namespace, tmp_path):
+    installation = Installation(town, namespace, tmp_path, MANIFESTS["empty-dir"])
+    release = installation.release
+    members = installation.install()
+    call(release.wait_serving()[0], "/v3/kv/put", {"key": encode("kept"), "value": encode("x")})
+    installation.adopt("--checked=ephemeral-data", f"--snapshot={tmp_path}/before.db")
+    installation.apply(installation.inject())
+    for pod in sorted(members, reverse=True):
+        installation.approve_replacement(pod)
+    release.wait_rolled().check(3)
+
+    installation.apply(installation.manifest.text())
+    release.kubectl("delete", "pods", "--all", "--force", "--grace-period=0")  # in place of the grace period
+    town.wait(lambda: members_of(release) == members, "the chart has bootstrapped a cluster with the first IDs again")
+
+    release.kubectl("scale", "statefulset/kv", "--replicas=0")
+    town.wait(lambda: not release.pods(), "the pods are gone")
+    installation.apply(installation.inject())
+    release.await_log("kv-0", '"reason":"wait-for-cluster"')
+    installation.usher("restore", f"--from={tmp_path}/before.db", "--yes")
+    release.check(3)
+    assert has_key(release)
+
+
 def test_a_pod_without_the_data_waits_for_a_restore_or_a_new_cluster(town, namespace, tmp_path):
     def wait_for_refusal():
         def status():

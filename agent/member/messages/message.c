@@ -533,7 +533,17 @@ static void add_ways_to_expected_cluster(struct bounded_text *text, const struct
                        "start the other members, if there are any, or bring the data back. The usual causes are a "
                        "hostPath on another node, an emptyDir and a wrong data directory. If the data is lost, "
                        "restore a snapshot with `kubectl usher restore`. To start a new, empty cluster, remove "
-                       "--expect-cluster-id (with an adoption file: `kubectl usher inject --new-cluster`)");
+                       "--expect-cluster-id (with an adoption file: `kubectl usher inject --new-cluster`), and "
+                       "delete the waiting pods, because no rollout replaces them");
+}
+
+static bool only_the_expected_id_differs(const struct join_facts *facts)
+{
+    const struct set_record *record = facts->record;
+    bool record_differs =
+        record != NULL && record->state == RECORD_CLUSTER && cluster_id_differs(facts->wal.cluster, record->cluster);
+
+    return cluster_id_differs(facts->wal.cluster, facts->settings.expected_cluster) && !record_differs;
 }
 
 static void add_remedy(struct bounded_text *text, const struct join_facts *facts, const struct join_decision *decision,
@@ -568,10 +578,10 @@ static void add_remedy(struct bounded_text *text, const struct join_facts *facts
         return;
     if (waits_for_cluster(reason) && (add_members_to_start(text, facts) || decision->would_help.kind != PERMIT_UNKNOWN))
         return; /* if a permit would help, no member is left to start */
-    if (reason == REASON_FOREIGN_CLUSTER && cluster_id_differs(facts->wal.cluster, facts->settings.expected_cluster) &&
-        (facts->record == NULL || facts->record->state != RECORD_CLUSTER)) /* only the record knows of a successor */
-        bounded_text_add_c(text, "if a restore has replaced the expected cluster with this one, set "
-                                 "--expect-cluster-id to the new ID. Otherwise ");
+    if (reason == REASON_FOREIGN_CLUSTER && only_the_expected_id_differs(facts))
+        bounded_text_add_c(text, "if a restore or a new installation has replaced the expected cluster with this one, "
+                                 "set --expect-cluster-id (in an adoption file: clusterID) to the new ID, and restart "
+                                 "this member before any other. Otherwise ");
     if (reason_has_remedy(reason))
         bounded_text_add_c(text,
                            facts->view == NULL ? reason_remedy(reason) : cluster_view_remedy(facts->view, reason));

@@ -227,6 +227,23 @@ static void data_of_a_prematurely_abandoned_cluster_is_kept(void **state)
     free(bench);
 }
 
+static void an_outdated_expected_id_is_named_unless_the_record_confirms_it(void **state)
+{
+    struct bench *bench = bench_new();
+
+    (void)state;
+    bench_with_data(bench);
+    bench_listed(bench);
+    bench_recorded(bench);
+    bench->facts.settings.expected_cluster.value = BENCH_OTHER_CLUSTER;
+    assert_prints_no_command(bench, REASON_FOREIGN_CLUSTER);
+    assert_contains("set --expect-cluster-id (in an adoption file: clusterID)");
+    bench->record.cluster.value = BENCH_OTHER_CLUSTER;
+    assert_prints_no_command(bench, REASON_FOREIGN_CLUSTER);
+    assert_null(strstr(text, "set --expect-cluster-id"));
+    free(bench);
+}
+
 static void unreadable_data_may_be_needed_in_an_outage(void **state)
 {
     struct bench *bench = bench_new();
@@ -381,6 +398,7 @@ int main(void)
         cmocka_unit_test(forget_is_suggested_when_all_volumes_are_empty),
         cmocka_unit_test(a_premature_permit_does_not_abandon_the_cluster),
         cmocka_unit_test(data_of_a_prematurely_abandoned_cluster_is_kept),
+        cmocka_unit_test(an_outdated_expected_id_is_named_unless_the_record_confirms_it),
         cmocka_unit_test(unreadable_data_may_be_needed_in_an_outage),
         cmocka_unit_test(a_copied_volume_names_the_running_original),
         cmocka_unit_test(a_permit_overrides_only_one_check),
