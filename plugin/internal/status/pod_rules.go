@@ -59,12 +59,15 @@ func causeInReport(output []byte) string {
 		Reason   string `json:"ready_reason"`
 		Sentence string `json:"ready_sentence"`
 		Waiting  *struct{ Reason, Sentence string }
+		Decision struct{ Action, Reason, Sentence string } `json:"last_decision"`
 	}
 	switch {
 	case json.Unmarshal(output, &report) != nil || report.Ready:
 		return ""
 	case report.Waiting != nil && report.Waiting.Sentence != "":
 		return fmt.Sprintf("%s (%s)", report.Waiting.Sentence, report.Waiting.Reason)
+	case report.Decision.Action == "refuse" && report.Decision.Sentence != "": // the readiness shows only its effect
+		return fmt.Sprintf("%s (%s)", report.Decision.Sentence, report.Decision.Reason)
 	case report.Sentence != "":
 		return fmt.Sprintf("%s (%s)", report.Sentence, report.Reason)
 	}
