@@ -108,8 +108,8 @@ static void check_namespace(struct settings *settings, struct usher_error *probl
     if (settings->snapshot_namespace[0] == '\0' || strcmp(settings->snapshot_namespace, settings->pod_namespace) == 0)
         return;
     settings_problem(problems,
-                     "--snapshot-namespace: the backup location belongs to the namespace \"%.100s\", but this pod is in "
-                     "\"%.100s\". Give this cluster its own location, and its own adoption file",
+                     "--snapshot-namespace: the backup location belongs to the namespace \"%.100s\", but this pod "
+                     "is in \"%.100s\". Give this cluster its own location, and its own adoption file",
                      settings->snapshot_namespace, settings->pod_namespace);
     settings->invalid.location = true;
     settings->snapshot_changes_ms = 0;

@@ -173,7 +173,8 @@ struct settings {
     char gone[MEMBERS_MAX][NAME_BYTES]; /* rescue --gone: names or hex IDs */
     unsigned snapshot_keep;             /* 0 = all */
     int64_t snapshot_keep_for_ms;       /* 0 = off */
-    char snapshot_namespace[NAME_BYTES]; /* "" = any */
+    /* The only namespace in which the sidecar takes backups; "" = any. */
+    char snapshot_namespace[NAME_BYTES];
     bool has_snapshot_at;
     int snapshot_at_minute;       /* of the day, in UTC */
     int64_t snapshot_every_ms;    /* 0 = off */
