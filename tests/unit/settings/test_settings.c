@@ -87,6 +87,7 @@ static const struct row {
     INT_ROW("restore-bump", NULL, "0", restore_bump, 0),
     INT_ROW("snapshot-keep", NULL, "7", snapshot_keep, 7),
     LONG_ROW("snapshot-keep-for", NULL, "30d", snapshot_keep_for_ms, 2592000000),
+    TEXT_ROW("snapshot-namespace", NULL, "production", snapshot_namespace),
     INT_ROW("snapshot-at", NULL, "02:30", snapshot_at_minute, 150),
     LONG_ROW("timeout", NULL, "3m", timeout_ms, 180000),
     INT_ROW("log-format", NULL, "text", log_format, LOG_FORMAT_TEXT),
