@@ -145,6 +145,14 @@ uint64_t cluster_view_revision(const struct cluster_view *view, struct cluster_i
     return highest;
 }
 
+/* etcd reports 3.0 until its leader has once heard the version of every member, so that value proves nothing. */
+static struct etcd_version decided_cluster_version(const struct cluster_view *view)
+{
+    struct etcd_version version = version_parse(view->version);
+
+    return version.major == 3 && version.minor == 0 ? (struct etcd_version){0} : version;
+}
+
 enum versions_reported member_versions(const struct cluster_view *view, struct version_range *out)
 {
     enum versions_reported reported = VERSIONS_ALL_REPORTED;
@@ -158,7 +166,7 @@ enum versions_reported member_versions(const struct cluster_view *view, struct v
             reported = member->was_asked_version ? VERSIONS_SOME_REPORTED : VERSIONS_UNKNOWN;
     }
     if (reported == VERSIONS_SOME_REPORTED) /* an unresponsive member is at least as new as the cluster version */
-        version_range_add(out, version_parse(view->version));
+        version_range_add(out, decided_cluster_version(view));
     return reported;
 }
 

@@ -1,8 +1,11 @@
 """Members of two versions of etcd in one cluster, as on the way from one Kubernetes cluster to another; and those that must not meet."""
 import http.client
+import json
+import re
 import shutil
 import signal
 import subprocess
+import urllib.request
 
 import pytest
 from bed import Writer, call, client as plain
@@ -10,6 +13,7 @@ from bed.auth import enable_auth, login
 from bed.bed import unless_refused
 from bed.bulk_writes import fill_raft_log
 from bed.far_port import FarPort
+from bed.plain_members import PlainMember, is_up
 from bed.process import wait_until
 from bed.selection import needs
 from bed.waits import assert_eventually, assert_writes_continue, leader_of
@@ -365,3 +369,28 @@ def test_a_log_that_is_older_than_its_etcd(bed):
     pods[0].start_and_wait()
     bed.settle(pods)
     bed.check(pods)
+
+
+def test_an_undetermined_cluster_version_is_no_conflict(bed):
+    """One member of a static bootstrap never started, so etcd keeps the cluster version at 3.0. A second member then stops."""
+    machines = [PlainMember(bed, f"vm-{number}", number) for number in range(5)]
+    cluster = ",".join(f"{machine.name}={machine.peer}" for machine in machines)
+    started = [machine.start(cluster) for machine in machines[:4]]
+    try:
+        wait_until(lambda: all(is_up(machine) for machine in started), "the cluster has a leader")
+        wait_until(lambda: sum("clientURLs" in member for member in bed.members(started[0])) == 4, "four members have published their URLs")
+        wait_until(lambda: cluster_version(started[0]) == "3.0.0", "the leader has set the cluster version")
+        started[3].etcd.kill()
+        joiner = bed.pod("etcd-0", "east", join=started[:3], bootstrap="never")
+        joiner.new_life()
+        joiner.start_sidecar("--with-init")
+        wait_until(lambda: re.search('"(add-learner|version-too-new)"', joiner.sidecar.log.read_text()), joiner.sidecar.tail)
+        assert "version-too-new" not in joiner.sidecar.log.read_text()
+    finally:
+        for machine in started:
+            machine.etcd.kill()
+
+
+def cluster_version(machine):
+    with urllib.request.urlopen(f"http://{machine.client}/version", timeout=10) as response:
+        return json.load(response)["etcdcluster"]

@@ -141,7 +141,7 @@ enum versions_reported {
 };
 
 /* Stores the members' version range in *out, which is zeroed if no version is known. The cluster version substitutes
- * for members that did not respond. */
+ * for members that did not respond, unless etcd has not yet determined it. */
 enum versions_reported member_versions(const struct cluster_view *view, struct version_range *out);
 /* Returns the first member that runs `version`, or NULL. */
 const struct member *member_versions_find(const struct cluster_view *view, struct etcd_version version);

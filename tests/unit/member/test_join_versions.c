@@ -161,6 +161,7 @@ static void the_cluster_version_covers_unresponsive_members(void **state)
         {"3.4", "3.6.17", REASON_VERSION_TOO_NEW}, {"3.4", "3.5.36", REASON_ADD_LEARNER},
         {"3.4", "3.4.23", REASON_ADD_LEARNER},     {"3.5", "3.6.17", REASON_ADD_LEARNER},
         {"3.5", "3.4.23", REASON_VERSION_TOO_OLD}, {"", "3.6.17", REASON_ADD_LEARNER},
+        {"3.0", "3.5.36", REASON_ADD_LEARNER},     {"3.0", "3.7.4", REASON_VERSION_TOO_NEW},
     };
     struct bench *bench = bench_new();
 
