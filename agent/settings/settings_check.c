@@ -103,7 +103,7 @@ static void check_schedule(const struct settings *settings, const struct setting
 }
 
 /* Two clusters that were bootstrapped with equal URLs have equal IDs, so no restore could tell their backups apart. */
-static void check_namespace(struct settings *settings, struct usher_error *problems)
+static void check_namespace(enum settings_command command, struct settings *settings, struct usher_error *problems)
 {
     if (settings->snapshot_namespace[0] == '\0' || strcmp(settings->snapshot_namespace, settings->pod_namespace) == 0)
         return;
@@ -111,7 +111,8 @@ static void check_namespace(struct settings *settings, struct usher_error *probl
                      "--snapshot-namespace: the backup location belongs to the namespace \"%.100s\", but this pod "
                      "is in \"%.100s\". Give this cluster its own location, and its own adoption file",
                      settings->snapshot_namespace, settings->pod_namespace);
-    settings->invalid.location = true;
+    settings->invalid.location |= command == SETTINGS_FOR_SIDECAR;
+    settings->invalid.owner = true;
     settings->snapshot_changes_ms = 0;
 }
 
@@ -122,10 +123,9 @@ void settings_check_backups(enum settings_command command, struct settings *sett
         settings_problem(problems, "--s3-sse-kms-key-id cannot be combined with --s3-sse=AES256: use aws:kms");
         settings->invalid.s3_encryption = true;
     }
-    if (command == SETTINGS_FOR_SIDECAR) {
+    if (command == SETTINGS_FOR_SIDECAR)
         check_schedule(settings, given, problems);
-        check_namespace(settings, problems);
-    }
+    check_namespace(command, settings, problems);
     settings->invalid.interval |= !given->snapshot_every && settings->snapshot_to[0] != '\0';
 }
 

@@ -119,6 +119,18 @@ def test_backups_are_taken_in_the_namespace_of_the_location(bed, secrets):
     assert secrets.server.objects["backups"]
 
 
+def test_a_manual_snapshot_does_not_reach_the_location_of_another_namespace(bed, secrets):
+    pod, = bed.set(1, leave="asked")
+    pod.env_extra |= {**secrets.backup_env, "USHER_SNAPSHOT_NAMESPACE": "production", "POD_NAMESPACE": "staging"}
+    pod.start_and_wait()
+    for spelling in (LOCATION, f"{LOCATION}/"):
+        refused = run_in(pod, "snapshot", spelling)
+        assert refused.returncode == 2 and "belongs to the namespace" in refused.stderr, refused.stderr
+    assert not secrets.server.objects["backups"]
+    assert run_in(pod, "snapshot", LOCATION, "--list").returncode == 0
+    assert run_in(pod, "snapshot", f"{LOCATION}-staging").returncode == 0
+
+
 def test_an_invalid_variable_fails_only_the_commands_that_need_it(bed, secrets):
     pod, = bed.set(1, leave="asked")
     pod.env_extra |= secrets.backup_env

@@ -21,6 +21,18 @@ static bool is_invalid_location(const char *text, const struct settings *setting
     return settings->invalid.location && strcmp(text, settings->snapshot_to) == 0;
 }
 
+/* Compares the canonical spellings, because a command may name the location with a trailing slash. */
+static bool belongs_to_another_namespace(const struct store *store, const struct settings *settings)
+{
+    struct store_location configured;
+    char text[STORE_TEXT_BYTES];
+
+    if (!settings->invalid.owner || !store_location_parse(settings->snapshot_to, &configured, NULL))
+        return false;
+    store_location_format(&configured, text);
+    return strcmp(text, store->written) == 0;
+}
+
 static bool open_s3(struct store *store, const struct settings *settings, char *const environment[],
                     struct usher_error *err)
 {
@@ -58,6 +70,8 @@ bool store_open(const char *text, const struct settings *settings, char *const e
         return false;
     }
     store_location_format(&store->location, store->written);
+    if (belongs_to_another_namespace(store, settings))
+        store->write_refusal = settings->backup_problem;
     *out_store = store;
     return true;
 }

@@ -75,6 +75,7 @@ struct invalid_backup_settings {
     bool location;   /* --snapshot-to. For a command, `snapshot_to` is then a placeholder that names no location */
     bool interval;   /* --snapshot-every is invalid or missing. The sidecar then assumes one, but takes no snapshot */
     bool recipients; /* `recipients` is then a placeholder that is no key, so encryption still counts as required */
+    bool owner;      /* writes to `snapshot_to`, which belongs to another namespace */
     bool s3_access;  /* any use of a bucket */
     bool s3_encryption; /* writes to a bucket */
 };
