@@ -104,7 +104,7 @@ static bool parse_s3(const char *text, struct store_location *out, struct usher_
     if (strspn(bucket, letters) < length || length >= sizeof out->bucket || bucket[0] == '.')
         return refuse(text,
                       "a bucket name consists of letters, digits, dots and hyphens; the server's address belongs in "
-                      "--s3-endpoint",
+                      "--s3-endpoint (chart: snapshots.s3.endpoint)",
                       err);
     memcpy(out->bucket, bucket, length);
     out->kind = STORE_S3;
@@ -136,7 +136,9 @@ bool store_location_parse(const char *text, struct store_location *out, struct u
     if (text[0] == '"' || text[0] == '\'')
         return refuse(text, "it includes literal quotes", err);
     if (starts_with(text, "http"))
-        return refuse(text, "this is a server's address, which belongs in --s3-endpoint and is not needed for AWS",
+        return refuse(text,
+                      "this is a server's address, which belongs in --s3-endpoint (chart: snapshots.s3.endpoint) and "
+                      "is not needed for AWS",
                       err);
     if (!starts_with(text, "s3:") && !starts_with(text, "file:"))
         return refuse(text, "it begins with neither \"s3://\" nor \"file:\"", err);

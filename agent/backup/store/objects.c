@@ -75,7 +75,8 @@ static bool leaves_space_for_snapshot(const struct store *store, uint64_t bytes,
     usher_error_set(err, "the remaining space in %s is reserved for the next snapshot", store->location.path);
     usher_error_seen(err, "%" PRId64 " MB are free, and %" PRIu64 " MB are reserved", free_bytes >> 20,
                      kept_bytes >> 20);
-    return usher_error_next(err, "enlarge that volume, or lower --snapshot-keep or --snapshot-every");
+    return usher_error_next(
+        err, "enlarge that volume, or lower --snapshot-keep or --snapshot-every (chart: snapshots.keep and every)");
 }
 
 static bool upload(struct store *store, int fd, uint64_t bytes, struct usher_error *err)

@@ -44,7 +44,8 @@ void message_for_owner(const struct set_record *record, const char *set_record, 
     message_next(out, "choose one (docs/copied-volumes.md). For a new cluster "
                       "on empty volumes: ");
     add_patch(out, ownership, set_record, "permit: forget=", has_cluster ? hex : ownership->nonce, "");
-    message_next(out, ". To restore a snapshot into it, first set --restore-from and recreate the pods");
+    message_next(
+        out, ". To restore a snapshot into it, first set --restore-from (chart: restore.from) and recreate the pods");
     if (has_cluster) {
         message_next(out, ". To join that cluster as another site, with empty volumes and peer URLs of your own: ");
         add_patch(out, ownership, set_record, "owner: ", ownership->place, ", slots: null, restore: null");

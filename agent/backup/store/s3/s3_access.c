@@ -17,7 +17,8 @@ static bool read_region(const char *text, char out[S3_REGION_BYTES], struct ushe
 
     if (text[length] != '\0' || length >= S3_REGION_BYTES)
         return store_refuse(err, "the S3 region is invalid",
-                            "set --s3-region, or AWS_REGION, to a name such as eu-central-1, without quotes");
+                            "set --s3-region, or AWS_REGION, to a name such as eu-central-1, without quotes (chart: "
+                            "snapshots.s3.region)");
     snprintf(out, S3_REGION_BYTES, "%.*s", S3_REGION_BYTES - 1, length > 0 ? text : "us-east-1");
     return true;
 }
@@ -107,12 +108,12 @@ static bool address_of_endpoint(const char *bucket, struct endpoint *endpoint, e
     if ((starts_with_bucket && addressing != S3_ADDRESSING_PATH && strncmp(endpoint->host + name, ".s3.", 4) == 0) ||
         (ends_with(endpoint->path, endpoint->path_bytes, bucket) &&
          endpoint->path[endpoint->path_bytes - name - 1] == '/'))
-        return store_refuse(
-            err, "the S3 endpoint also contains the bucket name",
-            "remove it from --s3-endpoint; if the server's own host name starts with it, set --s3-addressing=path");
+        return store_refuse(err, "the S3 endpoint also contains the bucket name",
+                            "remove it from --s3-endpoint (chart: snapshots.s3.endpoint); if the server's own host "
+                            "name starts with it, set --s3-addressing=path");
     if (addressing == S3_ADDRESSING_VIRTUAL && is_ip_address(endpoint))
         return store_refuse(err, "--s3-addressing=virtual needs a host name, and --s3-endpoint has an IP address",
-                            "use the server's DNS name, or --s3-addressing=path");
+                            "use the server's DNS name, or --s3-addressing=path (chart: snapshots.s3.addressing)");
     out->host_may_be_bucket = starts_with_bucket && addressing == S3_ADDRESSING_UNKNOWN;
     write_address(endpoint, bucket, addressing == S3_ADDRESSING_VIRTUAL, out);
     return true;
@@ -128,14 +129,15 @@ static bool read_endpoint(const char *bucket, const char *text, enum s3_addressi
     struct endpoint endpoint;
 
     if (!is_https && !url_span_is(url.scheme, "http"))
-        return store_refuse(
-            err, "the S3 endpoint does not begin with http:// or https://",
-            "set --s3-endpoint or AWS_ENDPOINT_URL_S3 to a URL such as https://minio.example:9000, without quotes");
+        return store_refuse(err, "the S3 endpoint does not begin with http:// or https://",
+                            "set --s3-endpoint or AWS_ENDPOINT_URL_S3 to a URL such as https://minio.example:9000, "
+                            "without quotes (chart: snapshots.s3.endpoint)");
     while (length > 0 && text[length - 1] == '/')
         length--;
     if (path == host || strpbrk(host, "@?#\\\"' \t\r\n") != NULL)
         return store_refuse(err, "the S3 endpoint is not a valid URL",
-                            "set --s3-endpoint to http(s)://HOST:PORT, without credentials or a bucket name");
+                            "set --s3-endpoint to http(s)://HOST:PORT, without credentials or a bucket name (chart: "
+                            "snapshots.s3.endpoint)");
     endpoint = (struct endpoint){.scheme = is_https ? "https://" : "http://",
                                  .host = host,
                                  .host_bytes = url.authority.length,
@@ -166,7 +168,7 @@ static bool check_bearer(const struct s3_access *access, struct usher_error *err
                             "remove them: Google Cloud Storage always encrypts, with the bucket's default key");
     return s3_url_is_confidential(access->base) ||
            store_refuse(err, "--s3-identity=gke would send its access token over the network unencrypted",
-                        "use https:// in --s3-endpoint");
+                        "use https:// in --s3-endpoint (chart: snapshots.s3.endpoint)");
 }
 
 /* AWS_ENDPOINT_URL does not apply to STS: the chart sets it to the S3 server. */
@@ -189,8 +191,9 @@ static bool select_identity(const struct s3_settings *settings, char *const envi
         return false;
     if (out->identity.kind == S3_IDENTITY_UNKNOWN)
         return store_refuse(err, "no S3 credentials are configured",
-                            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE; or give the "
-                            "pod an IAM role and restart it; or set --s3-identity to ec2 or gke");
+                            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or --s3-credentials=FILE (chart: "
+                            "snapshots.s3.secretName); or give the pod an IAM role and restart it; or set "
+                            "--s3-identity to ec2 or gke (chart: snapshots.s3.identity)");
     return out->identity.kind != S3_IDENTITY_GKE || check_bearer(out, err);
 }
 

@@ -17,6 +17,8 @@ struct advice {
 /* The request was already retried, and the reader may be looking at a job that the agent repeats by itself. */
 #define WAIT_FOR_SERVER "if this lasts, check the status of that server and the network path to it"
 
+#define USE_VIRTUAL_HOSTS "set --s3-addressing=virtual (chart: snapshots.s3.addressing)"
+
 /* A row matches by its error code. If no row does, a row matches by its HTTP status. */
 static const struct {
     const char *code; /* NULL = none */
@@ -30,10 +32,10 @@ static const struct {
     {"ExpiredToken", 0, "the session token for S3 has expired", "provide new credentials"},
     {"InvalidToken", 0, "the session token does not match the S3 credentials",
      "check AWS_SESSION_TOKEN: only temporary credentials have one"},
-    {"PathStyleDomainForbidden", 0, "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
-    {"SecondLevelDomainForbidden", 0, "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
-    {"InvalidPathAccess", 0, "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
-    {"VirtualHostDomainRequired", 0, "%h accepts only virtual-hosted-style requests", "set --s3-addressing=virtual"},
+    {"PathStyleDomainForbidden", 0, "%h accepts only virtual-hosted-style requests", USE_VIRTUAL_HOSTS},
+    {"SecondLevelDomainForbidden", 0, "%h accepts only virtual-hosted-style requests", USE_VIRTUAL_HOSTS},
+    {"InvalidPathAccess", 0, "%h accepts only virtual-hosted-style requests", USE_VIRTUAL_HOSTS},
+    {"VirtualHostDomainRequired", 0, "%h accepts only virtual-hosted-style requests", USE_VIRTUAL_HOSTS},
     {"AllAccessDisabled", 0, "all access to the bucket %b is disabled", "contact the provider or the bucket's owner"},
     {"AccountProblem", 0, "the provider has blocked the account of the bucket %b", "contact the provider"},
     {"XMinioAdminBucketQuotaExceeded", 0, "the bucket %b is full",
@@ -57,7 +59,7 @@ static const struct {
     {"ServiceUnavailable", 503, "%h is busy", WAIT_FOR_SERVER},
     {"InternalError", 500, "%h reported an internal error", "check the server's log"},
     {NULL, 404, "it is unknown whether %p exists: %h names no missing bucket or object",
-     "check --s3-endpoint, and the routes of any proxy in front of the server"},
+     "check --s3-endpoint (chart: snapshots.s3.endpoint), and the routes of any proxy in front of the server"},
     {NULL, 407, "the proxy for %h requires authentication",
      "add the credentials to the proxy variable, or add the server to NO_PROXY"},
     {NULL, 413, "%h, or a proxy in front of it, limits the size of a request",
@@ -74,7 +76,7 @@ static const struct {
     {CURLE_COULDNT_CONNECT, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"},
     {CURLE_OPERATION_TIMEDOUT, "cannot connect to %h", "check the S3 endpoint, firewalls and network policies"},
     {CURLE_PEER_FAILED_VERIFICATION, "the certificate of %h is not trusted",
-     "specify its CA with --s3-cacert or AWS_CA_BUNDLE"},
+     "specify its CA with --s3-cacert or AWS_CA_BUNDLE (chart: snapshots.s3.caSecret)"},
     {CURLE_SSL_CACERT_BADFILE, "cannot read the CA file for %h",
      "check that --s3-cacert or AWS_CA_BUNDLE names a readable PEM file. If a Secret provides it (chart: "
      "snapshots.s3.caSecret), check that this exists, and has a key with the file's name"},
@@ -155,9 +157,9 @@ static bool is_about_region(const struct response *response)
 
 static bool report_wrong_region(const struct response *response, const char *seen, struct usher_error *err)
 {
-    char next[128];
+    char next[LINE_BYTES];
 
-    snprintf(next, sizeof next, "set AWS_REGION=%s, or --s3-region", response->region);
+    snprintf(next, sizeof next, "set AWS_REGION=%s, or --s3-region (chart: snapshots.s3.region)", response->region);
     return report(response, "the bucket %b is in another region", seen, next, err);
 }
 
@@ -171,7 +173,8 @@ static bool report_redirect(const struct response *response, const char *seen, s
         snprintf(endpoint, sizeof endpoint, "%.*s", (int)target.host.length, target.host.start);
     snprintf(evidence, sizeof evidence, "%s%s%s", seen, endpoint[0] != '\0' ? ". Its endpoint is " : "", endpoint);
     return report(response, "%h redirects the request, and redirects are not followed", evidence,
-                  "set --s3-region to the bucket's region, or --s3-endpoint to its server without the bucket's name. "
+                  "set --s3-region to the bucket's region, or --s3-endpoint to its server without the bucket's name "
+                  "(chart: snapshots.s3.region and endpoint). "
                   "AWS may redirect the requests for a new bucket for a day",
                   err);
 }
@@ -189,14 +192,14 @@ static const struct advice *advice_by_message(const struct response *response, b
         "the KMS key for %p cannot be used",
         "check that the key exists and is enabled; writing needs kms:GenerateDataKey on it, and reading and "
         "multipart uploads need kms:Decrypt"};
-    static const struct advice encryption = {
-        "%h rejects the encryption settings for %p",
-        "make --s3-sse and --s3-sse-kms-key-id match what the server and the bucket support; "
-        "customer-provided keys (SSE-C) are not supported"};
+    static const struct advice encryption = {"%h rejects the encryption settings for %p",
+                                             "make --s3-sse and --s3-sse-kms-key-id match what the server and the "
+                                             "bucket support (chart: snapshots.s3.sse and sseKmsKeyId); "
+                                             "customer-provided keys (SSE-C) are not supported"};
     static const struct advice denied_write = {
         "a policy explicitly denies writing %p",
         "check its conditions: if it requires encryption, set --s3-sse and --s3-sse-kms-key-id to "
-        "match; it may also require HTTPS or a certain network"};
+        "match (chart: snapshots.s3.sse and sseKmsKeyId); it may also require HTTPS or a certain network"};
     static const struct advice denied_read = {"a policy explicitly denies reading %p",
                                               "check its conditions, such as the principal, HTTPS or the network"};
     static const struct advice condition = {
@@ -223,14 +226,16 @@ static const char *permissions_for(enum s3_identity_kind kind, bool reads)
                        "instance's access scopes";
     return reads ? "allow the role s3:GetObject and s3:ListBucket on the bucket %b"
                  : "allow the role s3:PutObject on the bucket %b; if it has that, check whether the bucket policy "
-                   "requires encryption (--s3-sse)";
+                   "requires encryption (--s3-sse; chart: snapshots.s3.sse)";
 }
 
 static bool report_denied(const struct response *response, bool reads, const char *seen, struct usher_error *err)
 {
     if (response->code[0] == '\0')
-        return report(response, "%h denies access to %p", seen,
-                      "the response is not from S3: check proxies, firewalls and --s3-endpoint", err);
+        return report(
+            response, "%h denies access to %p", seen,
+            "the response is not from S3: check proxies, firewalls and --s3-endpoint (chart: snapshots.s3.endpoint)",
+            err);
     if (response->call->access->identity.kind != S3_IDENTITY_UNKNOWN)
         return report(response, reads ? "%i is not allowed to read %p" : "%i is not allowed to write %p", seen,
                       permissions_for(response->call->access->identity.kind, reads), err);
@@ -239,7 +244,7 @@ static bool report_denied(const struct response *response, bool reads, const cha
                       "grant them s3:GetObject and s3:ListBucket on the bucket %b", err);
     return report(response, "the access keys are not allowed to write %p", seen,
                   "grant them s3:PutObject on the bucket %b; if they have it, check whether the bucket policy requires "
-                  "encryption (--s3-sse)",
+                  "encryption (--s3-sse; chart: snapshots.s3.sse)",
                   err);
 }
 
@@ -252,10 +257,12 @@ static bool report_unconfirmed(const struct response *response, struct usher_err
              request->result != NULL ? "the response lacks "
                                      : "not the empty response with an ETag that follows a complete upload",
              request->result != NULL ? request->result : "");
-    return report(response,
-                  strcmp(request->method, "GET") == 0 ? "%h did not return a valid S3 object listing"
-                                                      : "%h did not confirm that it stored %p",
-                  seen, "check that --s3-endpoint is the S3 API, not a console or a web server", err);
+    return report(
+        response,
+        strcmp(request->method, "GET") == 0 ? "%h did not return a valid S3 object listing"
+                                            : "%h did not confirm that it stored %p",
+        seen, "check that --s3-endpoint is the S3 API, not a console or a web server (chart: snapshots.s3.endpoint)",
+        err);
 }
 
 static bool explain_response(const struct response *response, struct usher_error *err)
@@ -278,13 +285,17 @@ static bool explain_response(const struct response *response, struct usher_error
     if (status == 301 || status == 302 || status == 307 || status == 308)
         return report_redirect(response, seen, err);
     if (s3_call_needs_renewal(response->call))
-        return report(response, "%h rejects the temporary credentials of %i", seen,
-                      "check that --s3-endpoint and the identity belong to the same provider", err);
+        return report(
+            response, "%h rejects the temporary credentials of %i", seen,
+            "check that --s3-endpoint and the identity belong to the same provider (chart: snapshots.s3.endpoint)",
+            err);
     if (advice != NULL)
         return report(response, advice->headline, seen, advice->next, err);
     if (status == 404 && response->call->access->host_may_be_bucket)
         return report(response, "%p does not exist", seen,
-                      "check its name; if %h is the bucket's own host name, remove \"%b.\" from --s3-endpoint", err);
+                      "check its name; if %h is the bucket's own host name, remove \"%b.\" from --s3-endpoint (chart: "
+                      "snapshots.s3.endpoint)",
+                      err);
     for (size_t i = 0; i < sizeof by_response / sizeof by_response[0]; i++)
         if (by_response[i].code != NULL && strcmp(response->code, by_response[i].code) == 0)
             return report(response, by_response[i].headline, seen, by_response[i].next, err);
@@ -295,7 +306,7 @@ static bool explain_response(const struct response *response, struct usher_error
             return report(response, by_response[i].headline, seen, by_response[i].next, err);
     return report(response, "%h rejected the request", seen,
                   response->code[0] != '\0' ? "look up this error code in the server's documentation"
-                                            : "check that --s3-endpoint is the S3 API",
+                                            : "check that --s3-endpoint is the S3 API (chart: snapshots.s3.endpoint)",
                   err);
 }
 
@@ -356,9 +367,10 @@ static bool explain_transport_error(const struct response *response, struct ushe
         return false;
     if (call->result == CURLE_COULDNT_RESOLVE_HOST &&
         strncmp(call->access->host, response->location->bucket, strlen(response->location->bucket)) == 0)
-        return report(
-            response, "cannot resolve %h", cause,
-            "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs --s3-addressing=path", err);
+        return report(response, "cannot resolve %h", cause,
+                      "check DNS, the region and --s3-endpoint; a server without wildcard DNS needs "
+                      "--s3-addressing=path (chart: snapshots.s3.region, endpoint and addressing)",
+                      err);
     for (size_t i = 0; i < sizeof by_result / sizeof by_result[0]; i++)
         if (call->result == by_result[i].result)
             return report(response, by_result[i].headline, cause, by_result[i].next, err);

@@ -120,7 +120,7 @@ bool s3_delete(struct s3 *s3, const struct store_location *object, const struct 
     usher_error_seen(err, "%s", cause);
     return usher_error_next(err,
                             "%s on the bucket %s. If a retention policy protects the object, set a longer "
-                            "--snapshot-keep-for, or use a lifecycle rule instead",
+                            "--snapshot-keep-for (chart: snapshots.keepFor), or use a lifecycle rule instead",
                             s3->access.identity.kind == S3_IDENTITY_GKE ? "grant roles/storage.objectUser"
                                                                         : "allow s3:DeleteObject",
                             object->bucket);

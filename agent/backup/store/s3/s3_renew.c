@@ -44,7 +44,7 @@ static const struct {
     [S3_IDENTITY_WEB] =
         {"STS",
          "allow HTTPS to STS in firewalls and network policies, or set AWS_ENDPOINT_URL_STS; a private CA goes into "
-         "--s3-cacert",
+         "--s3-cacert (chart: snapshots.s3.stsEndpoint and caSecret)",
          "check that the role's trust policy allows sts:AssumeRoleWithWebIdentity for this ServiceAccount, and that "
          "the cluster's OIDC provider is registered in IAM"},
     [S3_IDENTITY_CONTAINER] =

@@ -111,7 +111,9 @@ static bool confirm_key(const struct s3 *s3, const char *reply, struct usher_err
         return true;
     usher_error_set(err, "the S3 endpoint also contains the bucket name");
     usher_error_seen(err, "%s would store the key %s", s3->access.host, key);
-    return usher_error_next(err, "remove \"%s.\" from --s3-endpoint, and set --s3-addressing=virtual",
+    return usher_error_next(err,
+                            "remove \"%s.\" from --s3-endpoint, and set --s3-addressing=virtual (chart: "
+                            "snapshots.s3.endpoint and addressing)",
                             s3->write.target->bucket);
 }
 
@@ -342,7 +344,8 @@ bool s3_write_commit(struct s3 *s3, struct usher_error *err)
     store_location_format(write->target, location);
     usher_error_set(err, "%s was stored, but may be unencrypted", location);
     usher_error_seen(err, "%s did not confirm x-amz-server-side-encryption", s3->access.host);
-    return usher_error_next(err, "enable server-side encryption on that server, or remove --s3-sse");
+    return usher_error_next(
+        err, "enable server-side encryption on that server, or remove --s3-sse (chart: snapshots.s3.sse)");
 }
 
 bool s3_write_may_restart(struct s3 *s3)
