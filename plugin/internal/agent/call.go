@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -33,7 +32,7 @@ func Silent(string) {}
 func Indented(session *cli.Session) func(string) {
 	return func(line string) {
 		if !isExitNotice(line) {
-			session.Say("    " + line)
+			session.SayStep("    " + line)
 		}
 	}
 }
@@ -43,7 +42,7 @@ func (a Agent) ShowText(line string) {
 	switch {
 	case isExitNotice(line):
 	case strings.HasPrefix(line, "etcd-usher ") && strings.Contains(line, ": "):
-		_, _ = fmt.Fprintln(a.Session.Err(), line)
+		a.Session.RelayError(line)
 	default:
 		a.Session.Say(line)
 	}

@@ -52,7 +52,8 @@ func (t *ticker) print() {
 	if t.timer == nil {
 		return
 	}
-	_, _ = fmt.Fprintf(t.out, "  %s (%.0fs)\n", t.activity, time.Since(t.since).Seconds())
+	line := fmt.Sprintf("  %s (%.0fs)", t.activity, time.Since(t.since).Seconds())
+	_, _ = fmt.Fprintln(t.out, wrap("", line, columnsOf(t.out)))
 	if time.Since(t.remindedAt) >= reminderEvery {
 		_, _ = fmt.Fprintln(t.out, "  Ctrl-C stops waiting, and prints what has been changed and how to continue.")
 		t.remindedAt = time.Now()

@@ -80,8 +80,18 @@ func (s *Session) Err() io.Writer { return s.streams.Err }
 // has exited. A command whose product is its output writes to Out, and checks the result.
 func (s *Session) Say(line string) { _, _ = fmt.Fprintln(s.Out(), wrap("", Plain(line), s.Columns())) }
 
+// SayStep is Say for the heading of a step, and for the agent's text that is indented below it.
+func (s *Session) SayStep(line string) {
+	_, _ = fmt.Fprintln(s.Out(), wrapStep(Plain(line), s.Columns()))
+}
+
 // Relay is Say for text that the agent has laid out, so it wraps nothing.
 func (s *Session) Relay(text string) { _, _ = fmt.Fprintln(s.Out(), Plain(text)) }
+
+// RelayError prints an error of the agent on standard error. On a terminal, its evidence and its next step each begin a line.
+func (s *Session) RelayError(line string) {
+	_, _ = fmt.Fprintln(s.streams.Err, wrapError(Plain(line), columnsOf(s.streams.Err)))
+}
 
 // Sayf formats a line for Say.
 func (s *Session) Sayf(format string, args ...any) { s.Say(fmt.Sprintf(format, args...)) }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -11,9 +12,14 @@ const (
 	narrowest = 40
 	// proseIndent is the deepest indentation of prose. Deeper lines are commands, YAML or the output of another program.
 	proseIndent = 2
+	// stepIndent is the deepest indentation of prose below a step. A preflight check's command is deeper.
+	stepIndent = 10
 	// hangingIndent sets the further lines of a paragraph off from the next paragraph.
 	hangingIndent = "  "
 )
+
+// stepLine separates the indentation and the label from the text.
+var stepLine = regexp.MustCompile(`^( *(?:\S+  )?)(\S.*)$`)
 
 // programs are the words with which a command begins.
 var programs = []string{"kubectl", "helm", "etcdctl", "etcdutl", "etcd-usher"}
@@ -31,6 +37,19 @@ func wrap(prefix, text string, columns int) string {
 	return strings.Join(lines, "\n")
 }
 
+// wrapError is wrap for the one-line form of the agent's errors: "etcd-usher COMMAND: CAUSE. Seen: EVIDENCE. Next: STEP".
+func wrapError(line string, columns int) string {
+	program, text, hasProgram := strings.Cut(line, ": ")
+	if columns < narrowest || !hasProgram {
+		return line
+	}
+	text = strings.Replace(text, ". Seen: ", ".\nSeen: ", 1)
+	if before, step, hasStep := strings.CutLast(text, ". Next: "); hasStep {
+		text = before + ".\nNext: " + step
+	}
+	return wrap(program+": ", text, columns)
+}
+
 func wrapLine(prefix, line string, columns int) string {
 	content := strings.TrimLeft(line, " ")
 	indent := line[:len(line)-len(content)]
@@ -38,13 +57,28 @@ func wrapLine(prefix, line string, columns int) string {
 	if isTableOrComment || len(indent) > proseIndent {
 		return prefix + line
 	}
+	return fill(prefix+indent, indent+hangingIndent, content, columns)
+}
+
+// wrapStep wraps a line of a procedure's report, whose text follows an indentation, and possibly a label such as "warn"
+// or a time. A row of a table stays whole.
+func wrapStep(line string, columns int) string {
+	parts := stepLine.FindStringSubmatch(line)
+	if columns < narrowest || parts == nil || len(parts[1]) > stepIndent || strings.Contains(parts[2], "  ") {
+		return line
+	}
+	return fill(parts[1], strings.Repeat(" ", len(parts[1]))+hangingIndent, parts[2], columns)
+}
+
+// fill begins the first line with `first`, and the others with `further`.
+func fill(first, further, content string, columns int) string {
 	pieces := unbreakablePieces(content)
-	lines := []string{prefix + indent + pieces[0]}
+	lines := []string{first + pieces[0]}
 	for _, piece := range pieces[1:] {
 		if last := &lines[len(lines)-1]; utf8.RuneCountInString(*last+" "+piece) <= columns {
 			*last += " " + piece
 		} else {
-			lines = append(lines, indent+hangingIndent+piece)
+			lines = append(lines, further+piece)
 		}
 	}
 	return strings.Join(lines, "\n")

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -38,6 +39,36 @@ func TestWrapBreaksOnlyProse(t *testing.T) {
 		}
 		if got := wrap(test.prefix, test.text, test.columns); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestAnErrorOfTheAgentEndsWithItsNextStep(t *testing.T) {
+	const line = "etcd-usher restore: the bucket does not exist. Seen: the server wrote. Next: nothing. Next: create the bucket, or correct its name"
+	const want = "etcd-usher restore: the bucket does not\n  exist.\nSeen: the server wrote. Next: nothing.\nNext: create the bucket, or correct its\n  name"
+	if got := wrapError(line, 40); got != want {
+		t.Errorf("on a terminal, got %q", got)
+	}
+	if got := wrapError(line, 0); got != line {
+		t.Errorf("in a pipe, got %q", got)
+	}
+}
+
+func TestWrapStepAlignsTheTextWithItsLabel(t *testing.T) {
+	const prose = "the volume is slower than the limit that etcd states"
+	for line, want := range map[string]string{
+		"12:00:00  " + prose:     "12:00:00  the volume is slower than the\n            limit that etcd states",
+		"    warn  " + prose:     "    warn  the volume is slower than the\n            limit that etcd states",
+		"          " + prose:     "          the volume is slower than the\n            limit that etcd states",
+		"            " + prose:   "", // a command to paste
+		"    ID  ROLE  " + prose: "",
+		"    ":                   "",
+	} {
+		if got := wrapStep(line, 40); got != cmp.Or(want, line) {
+			t.Errorf("%q: got %q", line, got)
+		}
+		if got := wrapStep(line, 0); got != line {
+			t.Errorf("%q in a pipe: got %q", line, got)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (m *migration) runChecks(ctx context.Context) error {
 		return err
 	}
 	for _, line := range reportLines(report) {
-		m.Say("    " + line)
+		m.SayStep("    " + line)
 	}
 	if found == passed {
 		m.Say("    no preflight check blocks the migration")

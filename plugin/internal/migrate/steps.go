@@ -21,7 +21,7 @@ const (
 // follow announces and carries out one step. A step that ends the run sets the status of the history.
 func (m *migration) follow(ctx context.Context, next step) error {
 	if m.history.record(next) {
-		m.Sayf("%s  %s", time.Now().Format(time.TimeOnly), next.heading(m.DryRun))
+		m.SayStep(time.Now().Format(time.TimeOnly) + "  " + next.heading(m.DryRun))
 	}
 	m.SetStatef("%s", next.state(m.DryRun, m.agent.Pod, m.SameCommand()))
 	if next.action != stepWait {
@@ -143,7 +143,7 @@ func (m *migration) runMemberCommand(ctx context.Context, runner agent.Agent, ar
 	defer cancel()
 	show := func(line string) {
 		if !agent.IsRetireAdvice(line) {
-			m.Say("    " + line)
+			m.SayStep("    " + line)
 		}
 	}
 	stdout, stderr := &cli.LineWriter{OnLine: show}, &cli.LineWriter{OnLine: show}
