@@ -17,6 +17,8 @@ import (
 const (
 	// outdatedSuffix marks an entry of the inventory: the Secret's version, and the pods that started before its last rotation.
 	outdatedSuffix = ".outdated-pods"
+	// unjoinedTarget is the state of a target whose agents may not have been started.
+	unjoinedTarget = "is the target of a migration, and has recorded no cluster yet"
 )
 
 // procedure is one that was begun, and is not finished. Its name is released.
@@ -74,7 +76,7 @@ func (f setFacts) migration() []procedure {
 	case f.record["moved-away"] == "true" && !hasPods:
 		return one("migration", "has no members, because they have migrated to another site", f.afterMigratingAway(isTarget))
 	case isTarget && f.record["cluster-id"] == "":
-		return one("migration", "is the target of a migration, and has recorded no cluster yet", "run `"+f.migrateCommand()+"`")
+		return one("migration", unjoinedTarget, "run `"+f.migrateCommand()+"`")
 	case f.record["others"] == "true" && hasPods: // the annotation may be from an earlier migration
 		return one("migration", "shares its cluster with another site",
 			"if that is a migration, repeat its `kubectl usher migrate`, with --back if you were rolling it back")

@@ -197,6 +197,10 @@ func resultOf(seen []observation, found reports) agent.Extended {
 
 // noReport is the error if no agent has responded.
 func noReport(seen []observation) error {
+	if len(seen) == 1 && len(seen[0].unfinished) == 1 && seen[0].unfinished[0].State == unjoinedTarget {
+		target := seen[0].unfinished[0]
+		return cli.Failf("no agent responded. The agents of %s start only when the migration begins.\nNext, %s", target.Set, target.Next)
+	}
 	mayHavePods := slices.ContainsFunc(seen, func(each observation) bool { return each.failure != "" || len(each.pods) > 0 })
 	switch {
 	case mayHavePods:
