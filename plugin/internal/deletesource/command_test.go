@@ -104,7 +104,7 @@ esac
 
 func TestOnlyTheSourcesOwnObjectsAreDeletedAndTheRecordLast(t *testing.T) {
 	outcome := migrated().Run(t, Command, sites+" --yes")
-	outcome.Expect(cli.Success, "The source etcd is deleted")
+	outcome.Expect(cli.Success, "The source etcd is deleted", "secret/etcd-auth stays, because nothing shows")
 	outcome.ExpectChanges(claims, objects, recordAlone)
 	for _, call := range outcome.Called("delete") {
 		if call.Context != "west" {

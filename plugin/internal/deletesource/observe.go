@@ -149,7 +149,11 @@ func (d *deletion) readLeftovers(ctx context.Context, found source) ([]object, e
 		switch {
 		case err != nil:
 			return nil, err
-		case existing == nil || !isOurs(candidate, *existing, inventory.Data):
+		case existing == nil:
+		case !isOurs(candidate, *existing, inventory.Data):
+			if candidate.kind == "secret" {
+				d.Warnf("%s stays, because nothing shows that etcd-usher has created it. If nothing else uses it, delete it yourself.", candidate)
+			}
 		case found.userOf(candidate) != "":
 			d.Warnf("%s stays, because the pod %s uses it.", candidate, found.userOf(candidate))
 		default:

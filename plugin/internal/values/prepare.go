@@ -131,7 +131,7 @@ func (p *preparation) planCopy(ctx context.Context, wanted secretCopy) error {
 	switch decideCopy(wanted, source, target) {
 	case copyCreate:
 		return p.create(fmt.Sprintf("copy the Secret %s to %s in %s", wanted.name, wanted.targetName, p.targetPlace()), corev1.Secret{
-			APIVersion: "v1", Kind: "Secret", Name: wanted.targetName,
+			APIVersion: "v1", Kind: "Secret", Name: wanted.targetName, Labels: labelsOfCopy(source),
 			Type: source.Type, Data: source.Data})
 	case copyKeepOther:
 		p.Warnf("the target keeps its Secret %s, which differs from the source's.", wanted.targetName)

@@ -74,3 +74,13 @@ func passwordsIn(secret *corev1.Secret) map[string]string {
 func bringsOtherPassword(own *corev1.Secret, password string) bool {
 	return own != nil && string(own.Data[passwordKey]) != password
 }
+
+// labelsOfCopy keeps only the mark of a generated Secret, by which `delete-source` later recognizes the copy. Other
+// labels could make Helm or a controller claim it.
+func labelsOfCopy(source *corev1.Secret) map[string]string {
+	const key, agent = "app.kubernetes.io/managed-by", "etcd-usher"
+	if source.Labels[key] != agent {
+		return nil
+	}
+	return map[string]string{key: agent}
+}

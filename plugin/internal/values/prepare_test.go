@@ -103,3 +103,14 @@ func TestAPreparedFileKeepsTheUsersCommentsAndHasNoCommand(t *testing.T) {
 		"JSON":     {source: withText(`{"resources": {"limits": {"memory": "4Gi"}}}`), has: []string{"memory: 4Gi\n", "\njoin:\n"}},
 	})
 }
+
+func TestACopyKeepsOnlyTheLabelOfAGeneratedSecret(t *testing.T) {
+	for manager, isKept := range map[string]bool{"etcd-usher": true, "Helm": false} {
+		c := unprepared()
+		c.On("get secret db-ca", commandtest.JSON(corev1.Secret{Labels: map[string]string{"app.kubernetes.io/managed-by": manager, "team": "shop"}}))
+		copied := c.Run(t, preparing, "--yes").Called("create")[1].Input
+		if strings.Contains(copied, manager) != isKept || strings.Contains(copied, "team") {
+			t.Errorf("managed by %s: created %s", manager, copied)
+		}
+	}
+}
