@@ -132,6 +132,16 @@ def test_the_location_of_the_file_is_bound_to_its_namespace(site):
     assert "USHER_SNAPSHOT_NAMESPACE" not in agent_variables(render(site, "--env=USHER_SNAPSHOT_TO=s3://backups/second"))
 
 
+def test_a_copied_file_gives_up_its_location_even_if_that_cannot_be_listed(site):
+    adopt(site, "--env=USHER_SNAPSHOT_TO=s3://backups/first", "--checked=location")
+    file = site.folder / "usher.yaml"
+    file.write_text(file.read_text().replace(f"namespace: {saved(site)['namespace']}", "namespace: original"))
+    site.kubectl.on("etcd-usher snapshot", prints({"ok": False}))
+    assert "is the backup location of the namespace original" in adopt(site, "--new-cluster", code=3)
+    assert saved(site)["namespace"] == "original"
+    assert "not checked: whether another cluster uses" in adopt(site, "--new-cluster", "--env=USHER_SNAPSHOT_TO=s3://backups/second")
+
+
 def test_the_first_file_of_a_cluster_with_agents_keeps_its_backups(site):
     running = stateful_set("etcd", len(site.pods))
     sidecar = charts.containers_of(running["spec"]["template"]["spec"])["usher"]

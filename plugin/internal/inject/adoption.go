@@ -148,6 +148,9 @@ func (i *inject) adoptionOf(job injection, set *plan.Set) *check.Adoption {
 		}
 		return nil
 	}}
+	if i.usesLocationOf(job.adopted) {
+		result.LocationOwner = job.adopted.Namespace
+	}
 	if job.adopted != nil && !i.isNewCluster {
 		result.Namespace, result.ClusterID = job.adopted.Namespace, job.adopted.ClusterID
 	}

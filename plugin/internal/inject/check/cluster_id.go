@@ -22,6 +22,8 @@ type Adoption struct {
 	File      string
 	Namespace string // the one that the file has; may be empty
 	ClusterID string // the one that the file has; empty if any cluster may be adopted
+	// LocationOwner is the file's namespace if the backup location is still the file's, and otherwise empty.
+	LocationOwner string
 	// Save is called if no verdict says stop. Its error is a complete message.
 	Save func(namespace, clusterID string) error
 }

@@ -155,6 +155,17 @@ func judgeDroppedBackups(subject Subject, live *appsv1.StatefulSet) []verdict {
 		"Pass all flags of the last upgrade. To remove a variable, pass --env=NAME=", strings.Join(dropped, ", "))
 }
 
+// judgeLocationOwner needs no listing, which fails with write-only credentials, and on a claim.
+func judgeLocationOwner(subject Subject, location string) []verdict {
+	adopted := subject.Adoption
+	if adopted == nil || adopted.LocationOwner == "" || adopted.LocationOwner == subject.Namespace {
+		return nil
+	}
+	return stop.withText("%s is the backup location of the namespace %s, as %s shows. A restore there could take this cluster's data. "+
+		"Pass another one with --env=USHER_SNAPSHOT_TO=LOCATION. If no other cluster uses it, pass --checked=location",
+		location, adopted.LocationOwner, adopted.File)
+}
+
 // judgeLocation takes the answer of `snapshot --list`. Clusters with the same peer URLs and token get the same ID at a
 // static bootstrap, and no agent can tell their backups apart.
 func judgeLocation(location string, listed answer) []verdict {

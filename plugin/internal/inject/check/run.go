@@ -182,6 +182,10 @@ func (c *checker) checkLocation(ctx context.Context) error {
 	if location == "" || writesTo(c.live, c.subject.BackupLocation) || c.subject.Options.HasChecked("location") {
 		return nil
 	}
+	if verdicts := judgeLocationOwner(c.subject, location); stops(verdicts) {
+		c.report(ctx, verdicts)
+		return nil
+	}
 	c.Progressf("listing %s", location)
 	c.report(ctx, judgeLocation(location, c.listBackups(ctx, location)))
 	return nil
