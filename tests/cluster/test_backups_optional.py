@@ -123,7 +123,7 @@ def test_a_manual_snapshot_does_not_reach_the_location_of_another_namespace(bed,
     pod, = bed.set(1, leave="asked")
     pod.env_extra |= {**secrets.backup_env, "USHER_SNAPSHOT_NAMESPACE": "production", "POD_NAMESPACE": "staging"}
     pod.start_and_wait()
-    for spelling in (LOCATION, f"{LOCATION}/"):
+    for spelling in (LOCATION, f"{LOCATION}/", f"{LOCATION}/manual.db.gz.age"):
         refused = run_in(pod, "snapshot", spelling)
         assert refused.returncode == 2 and "belongs to the namespace" in refused.stderr, refused.stderr
     assert not secrets.server.objects["backups"]

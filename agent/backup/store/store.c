@@ -21,16 +21,19 @@ static bool is_invalid_location(const char *text, const struct settings *setting
     return settings->invalid.location && strcmp(text, settings->snapshot_to) == 0;
 }
 
-/* Compares the canonical spellings, because a command may name the location with a trailing slash. */
+/* Compares the canonical spellings. A command may also name a file inside the location. */
 static bool belongs_to_another_namespace(const struct store *store, const struct settings *settings)
 {
     struct store_location configured;
     char text[STORE_TEXT_BYTES];
+    size_t length;
 
     if (!settings->invalid.owner || !store_location_parse(settings->snapshot_to, &configured, NULL))
         return false;
     store_location_format(&configured, text);
-    return strcmp(text, store->written) == 0;
+    length = strlen(text);
+    return strncmp(text, store->written, length) == 0 &&
+           (store->written[length] == '\0' || store->written[length] == '/');
 }
 
 static bool open_s3(struct store *store, const struct settings *settings, char *const environment[],
