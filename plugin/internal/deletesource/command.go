@@ -135,6 +135,9 @@ func (d *deletion) ownRelease(ctx context.Context, found source) (string, error)
 	if err != nil {
 		return "", err
 	}
+	if original := namespaceIn(manifest, found.set); original != found.set.Namespace {
+		return "", cli.Refusef("%s. %s", copyProblem(found.name, original), cli.NothingChanged)
+	}
 	name := found.set.Annotations[releaseAnnotation]
 	if needed := found.mayBeNeeded(manifest); len(needed) > 0 {
 		return "", cli.Refusef("uninstalling the release %s would also delete %s. %s If neither the target nor your backups need that, "+

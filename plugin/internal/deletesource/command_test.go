@@ -59,7 +59,7 @@ func migrated() *commandtest.Cluster {
 	withSourcePods(c)
 	c.On("get statefulset etcd-b", commandtest.JSON(commandtest.StatefulSet("etcd-b")))
 	c.On("get configmap etcd-b-usher", record(map[string]string{"cluster-id": "c1"}))
-	c.On("get configmap etcd-usher", record(map[string]string{"cluster-id": "c1", "moved-away": "true"}))
+	c.On("get configmap etcd-usher", record(map[string]string{"cluster-id": "c1", "moved-away": "true", "owner": "prod/uid"}))
 	c.On("get configmap etcd-secrets", commandtest.JSON(corev1.ConfigMap{
 		Labels: generated, Data: map[string]string{"etcd-ca": "the bundle"}}))
 	c.On("get secret etcd-ca", commandtest.JSON(corev1.Secret{}))
@@ -86,7 +86,7 @@ list) echo '[{"name": "db", "chart": "%s"}]' ;;
 get) echo '---
 # Source: an empty template
 ---
-{kind: StatefulSet, metadata: {name: etcd}}
+{kind: StatefulSet, metadata: {name: etcd, namespace: prod}}
 ---
 {kind: %s, metadata: {name: extra}}' ;;
 *) exit %s ;;
@@ -133,16 +133,17 @@ func TestNothingIsDeletedUnlessTheSourceHasMigratedToARunningTarget(t *testing.T
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-etcd-0"}}}
 	})
 	for want, change := range map[string]func(*commandtest.Cluster){
-		"has 2 replicas":          withSet(func(set *appsv1.StatefulSet) { set.Spec.Replicas = new(int32(2)) }),
-		"is not from charts/etcd": withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, site.ReplicaCountAnnotation) }),
-		"could create it again":   withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, releaseAnnotation) }),
-		"still has a pod":         func(c *commandtest.Cluster) { withSourcePods(c, commandtest.Pod("etcd-0", commandtest.Terminating)) },
-		"reader-0 uses the claim": func(c *commandtest.Cluster) { withSourcePods(c, reader) },
-		"its release remains":     func(c *commandtest.Cluster) { c.On("get service etcd-headless", commandtest.JSON(corev1.Service{})) },
-		"no set record":           withRecord(commandtest.Absent),
-		"had the cluster c2":      withRecord(record(map[string]string{"cluster-id": "c2", "moved-away": "true"})),
-		"may only be paused":      withRecord(record(map[string]string{"cluster-id": "c1", "moved-away": "false"})),
-		"has recorded no cluster": func(c *commandtest.Cluster) { c.On("get configmap etcd-b-usher", record(nil)) },
+		"has 2 replicas":                 withSet(func(set *appsv1.StatefulSet) { set.Spec.Replicas = new(int32(2)) }),
+		"is not from charts/etcd":        withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, site.ReplicaCountAnnotation) }),
+		"could create it again":          withSet(func(set *appsv1.StatefulSet) { delete(set.Annotations, releaseAnnotation) }),
+		"still has a pod":                func(c *commandtest.Cluster) { withSourcePods(c, commandtest.Pod("etcd-0", commandtest.Terminating)) },
+		"reader-0 uses the claim":        func(c *commandtest.Cluster) { withSourcePods(c, reader) },
+		"its release remains":            func(c *commandtest.Cluster) { c.On("get service etcd-headless", commandtest.JSON(corev1.Service{})) },
+		"no set record":                  withRecord(commandtest.Absent),
+		"had the cluster c2":             withRecord(record(map[string]string{"cluster-id": "c2", "moved-away": "true"})),
+		"may only be paused":             withRecord(record(map[string]string{"cluster-id": "c1", "moved-away": "false"})),
+		"a copy from the namespace live": withRecord(record(map[string]string{"cluster-id": "c1", "moved-away": "true", "owner": "live/uid"})),
+		"has recorded no cluster":        func(c *commandtest.Cluster) { c.On("get configmap etcd-b-usher", record(nil)) },
 		"may still be needed": func(c *commandtest.Cluster) {
 			c.On("etcd-usher verify", commandtest.Reply{Out: `{"ok":false}`, Code: 4})
 		},
@@ -189,6 +190,18 @@ func TestOnlyAReleaseOfItsOwnIsUninstalled(t *testing.T) {
 		if test.code != cli.Success {
 			outcome.ExpectChanges()
 		}
+	}
+}
+
+// An agent in the copy may have taken the record over, but Helm's manifest still names the original's namespace.
+func TestACopiedReleaseIsNotUninstalled(t *testing.T) {
+	c, calls := migrated(), fakeHelm(t, "etcd-0.3.0", "ConfigMap", "0")
+	c.On("get statefulset etcd", sourceSet(func(set *appsv1.StatefulSet) { set.Namespace = "copy" }))
+	outcome := c.Run(t, Command, sites+" --yes")
+	outcome.Expect(cli.Refused, "a copy from the namespace prod")
+	outcome.ExpectChanges()
+	if strings.Contains(calls(), "uninstall") {
+		t.Errorf("Helm got:\n%s", calls())
 	}
 }
 

@@ -1,6 +1,7 @@
 package deletesource
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -33,6 +34,8 @@ type source struct {
 // problem says why the source may still be needed, and what to do. It is empty if all its members have left this cluster.
 func (s source) problem(targetCluster string) string {
 	switch {
+	case s.record != nil && ownerOf(s.record) != s.record.Namespace:
+		return copyProblem(s.name, ownerOf(s.record))
 	case s.set != nil && site.Replicas(s.set) > 0:
 		return fmt.Sprintf("the source %s has %d replicas. Finish the migration, or check that --from names the source", s.name, site.Replicas(s.set))
 	case slices.ContainsFunc(s.pods, s.isMember):
@@ -52,6 +55,27 @@ func (s source) problem(targetCluster string) string {
 		return fmt.Sprintf("the source %s is not from charts/etcd. Follow %s", s.name, pair.ManualDeletion)
 	}
 	return ""
+}
+
+// ownerOf returns the namespace in which the agents wrote the record. An older record names none, and counts as local.
+func ownerOf(record *corev1.ConfigMap) string {
+	namespace, _, _ := strings.Cut(record.Data["owner"], "/")
+	return cmp.Or(namespace, record.Namespace)
+}
+
+// namespaceIn returns the namespace in which Helm would delete the StatefulSet.
+func namespaceIn(manifest []metav1.PartialObjectMetadata, set *appsv1.StatefulSet) string {
+	for _, each := range manifest {
+		if each.Kind == "StatefulSet" && each.Name == set.Name && each.Namespace != "" {
+			return each.Namespace
+		}
+	}
+	return set.Namespace
+}
+
+func copyProblem(name, original string) string {
+	return fmt.Sprintf("the source %s is a copy from the namespace %s. Do not uninstall it with Helm, which would delete the original's "+
+		"objects. Follow docs/copied-volumes.md, or delete the copy with kubectl", name, original)
 }
 
 func (s source) isMember(pod corev1.Pod) bool { return s.hasOrdinalAfter("", pod.Name) }
