@@ -109,11 +109,24 @@ func (o observer) readNeighbours(ctx context.Context) error {
 	}
 	o.policy, err = kubectl.Find[networkingv1.NetworkPolicy](ctx, o.client, "networkpolicy", o.set.Name)
 	o.isPolicyUnknown = err != nil
+	if o.keepsFormerName, err = o.hasFormerService(ctx); err != nil {
+		return err
+	}
 	if o.set.Name == o.set.Spec.ServiceName {
 		return nil
 	}
 	o.clientService, err = getIfAllowed[corev1.Service](ctx, o, "Service", o.set.Name)
 	return err
+}
+
+// hasFormerService looks for a Service that the target could not create, and that would be deleted with the source.
+func (o observer) hasFormerService(ctx context.Context) (bool, error) {
+	release := o.set.Annotations[releaseAnnotation]
+	if release == "" || !o.sharesNamespace() || !strings.HasSuffix(o.set.Name, "-b") {
+		return false, nil
+	}
+	service, err := getIfAllowed[corev1.Service](ctx, o, "Service", o.targetName())
+	return service != nil && service.Annotations[releaseAnnotation] == release, err
 }
 
 var versionLine = regexp.MustCompile(`(?m)^etcd Version: *([0-9][0-9.]*)`)

@@ -25,6 +25,9 @@ type source struct {
 	set      *appsv1.StatefulSet
 	etcd     *corev1.Container
 	settings etcdflags.List
+	// keepsFormerName is true if the target's namespace has a Service of the source's release, under the name that the
+	// source had before an earlier migration.
+	keepsFormerName bool
 }
 
 // etcdContainer returns the first container that runs etcd, or nil.
@@ -102,7 +105,10 @@ func (s source) agentSetting(name string) string {
 // targetName differs from the source's, because the members of each site are published in the DNS of the other.
 func (s source) targetName() string {
 	const suffix = "-b"
-	if name, hasSuffix := strings.CutSuffix(s.set.Name, suffix); hasSuffix {
+	switch name, hasSuffix := strings.CutSuffix(s.set.Name, suffix); {
+	case hasSuffix && s.keepsFormerName:
+		return name + "-c"
+	case hasSuffix:
 		return name
 	}
 	return truncated(s.set.Name, maxNameBytes-len(suffix)) + suffix

@@ -108,6 +108,11 @@ func TestTheNameOfTheTarget(t *testing.T) {
 			t.Errorf("%s: got %s", name, got)
 		}
 	}
+	found := newFacts()
+	found.set.Name, found.keepsFormerName = "etcd-b", true
+	if got := found.targetName(); got != "etcd-c" {
+		t.Errorf("beside a Service with the former name: got %s", got)
+	}
 }
 
 func TestThePartsOfAnImage(t *testing.T) {
