@@ -27,6 +27,7 @@ type fakeCluster struct {
 	source, target   *appsv1.StatefulSet
 	pods             []corev1.Pod
 	configMaps       []corev1.ConfigMap
+	secrets          []corev1.Secret
 	answers          []string // to `etcd-usher move`, in order; the last one is repeated
 	options          Options
 	isDryRun         bool
@@ -150,6 +151,9 @@ func (f *fakeCluster) get(out io.Writer, kind, name string) error {
 	}
 	for _, configMap := range f.configMaps {
 		objects["configmap "+configMap.Name] = configMap
+	}
+	for _, secret := range f.secrets {
+		objects["secret "+secret.Name] = secret
 	}
 	if object, exists := objects[kind+" "+name]; exists {
 		return json.NewEncoder(out).Encode(object)
