@@ -77,6 +77,16 @@ void restore_report_sources(const struct restore_run *run)
         report_row(run, true, chosen_kind(run), facts->chosen.revision, facts->chosen.at_s, facts->chosen.name);
 }
 
+/* Applications with their own users go on writing, while an agent without a login backs nothing up. */
+static void warn_of_refused_login(const struct restore_run *run)
+{
+    if (run->facts.live_revision == 0 && restore_has_quorum(&run->facts))
+        admin_print(
+            run->admin,
+            "warning: the backups may lack all writes since etcd began to refuse the agent's credentials. To keep "
+            "them, restore a snapshot of a volume (docs/security.md#if-roots-password-is-lost)");
+}
+
 static void report_warnings(const struct restore_run *run)
 {
     const struct settings *settings = run->admin->settings;
@@ -90,6 +100,7 @@ static void report_warnings(const struct restore_run *run)
     if (run->facts.mode == RESTORE_FROM_VOLUME && local->record->state == RECORD_CLUSTER &&
         rescue_has_quorum_of_volumes(&run->facts.volumes))
         admin_print(run->admin, "warning: " RESCUE_PREFER_REPAIR);
+    warn_of_refused_login(run);
     if (newer != NULL && !is_older_on_purpose) {
         restore_describe_source(newer, source, sizeof source);
         admin_print(run->admin, "warning: %s %s newer than the chosen source", source,

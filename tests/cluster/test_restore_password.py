@@ -177,7 +177,8 @@ def test_a_lost_password_is_reset_through_a_volume(bed, deploy):
     saved = west.exec(pods[0], "snapshot", "-", "--from-volume")
     assert saved.returncode == 0 and b"revision" in saved.stderr, saved.stderr
     (bed.folder / "volume.db").write_bytes(saved.stdout)
-    assert west.kubectl.usher("restore", "--from", bed.folder / "volume.db", RESET_PASSWORD, "--yes").outcome == COMPLETE
+    done = west.kubectl.usher("restore", "--from", bed.folder / "volume.db", RESET_PASSWORD, "--yes")
+    assert done.outcome == COMPLETE and "the backups may lack all writes since" in done.output, done
     client.ROOT_PASSWORD[:] = ["generated again"]
     client.HEADERS_OF.clear()
     assert "kept" in read_keys(pods[0].client)

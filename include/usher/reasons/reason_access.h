@@ -8,8 +8,8 @@
       "off, run `etcdctl auth disable` as root once no agent has --enable-auth (docs/tls.md)")                         \
     X(801, ACCESS_LOGIN, "login-refused", "J15", "the agent could not authenticate to etcd",                           \
       "check etcd's error. If it rejects the credentials, correct --user or --password-file (chart: auth.user, or "    \
-      "the password's Secret). If the password is lost, a restore with --reset-root-password sets a new one "          \
-      "(docs/security.md#if-roots-password-is-lost)")                                                                  \
+      "the password's Secret). If the password is lost, save a volume, because the backups have stopped, and "         \
+      "restore that with --reset-root-password (docs/security.md#if-roots-password-is-lost)")                          \
     X(802, ACCESS_NOT_ROOT, "not-root", "J15",                                                                         \
       "the agent's etcd user lacks the root role, so it cannot add, promote or remove members",                        \
       "run `etcdctl user grant-role USER root`, or set --user (chart: auth.user) to a user with that role")            \
