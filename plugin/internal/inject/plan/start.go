@@ -53,7 +53,7 @@ func (p *planner) chooseStart() {
 		p.useRunning()
 	case p.options.Saved != nil:
 		p.useSaved()
-	case p.options.IsAdoption && obstacle != "" && p.startOfInjected() != nil:
+	case p.options.IsAdoption && mayHideSettings && p.startOfInjected() != nil:
 		p.useInjected()
 	case obstacle != "":
 		p.useScript(obstacle)

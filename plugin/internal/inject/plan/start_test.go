@@ -258,6 +258,14 @@ func TestALostFileIsRecoveredFromThePods(t *testing.T) {
 	expectTexts(t, refused(t, opaqueScript, injected("/usher/etcd-usher-exec -- /run.sh /var/lib/etcd")), "$(?FLAGS)")
 }
 
+// The manifests alone suffice for this chart, but they lack what the user has added to the lost file.
+func TestALostFileOfBitnamiKeepsItsEdits(t *testing.T) {
+	options := injected("/usher/etcd-usher-exec -- etcd --auto-compaction-retention=1h")
+	options.Running["kv"].Injected.Env = []manifest.Variable{{Name: "ETCD_QUOTA_BACKEND_BYTES", Value: "8589934592"}}
+	set := accepted(t, given.Bitnami("10.7.3"), options)
+	expectTexts(t, manifest.JSON(set.Start), "--auto-compaction-retention=1h", "8589934592")
+}
+
 func TestAnEditedFileIsComparedWithThePods(t *testing.T) {
 	with := func(command string) Options {
 		options := injected("/usher/etcd-usher-exec -- " + given.Command + " --max-wals=9")
