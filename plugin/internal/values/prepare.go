@@ -50,7 +50,7 @@ func prepare(ctx context.Context, session *cli.Session, file *document) error {
 	if err := p.Confirm(ctx, "Make these changes?"); err != nil {
 		return err
 	}
-	p.SetStatef("To resume: %s", p.SameCommand())
+	p.SetStatef("No values were written. To resume: %s >FILE", p.SameCommand())
 	for _, each := range p.changes {
 		if _, err := each.client.RunWithInput(ctx, each.manifest, each.verb, "-f", "-"); err != nil {
 			return cli.Failf("cannot %s: %s. %s", each.description, kubectl.LastErrorLine(err), p.State())
