@@ -9,10 +9,15 @@
 #include "secrets/rules/rotation_decision.h"
 #include "usher/util/json_fields.h"
 
-#define MANUAL_STEPS "follow docs/rotate-certificates.md, \"Rotate the CA by hand\""
 #define NOTE_SUFFIX ".outdated-pods"
 
 enum { NOTE_BYTES = (MEMBERS_MAX + 1) * UID_BYTES };
+
+static const char *manual_steps(const struct secrets_settings *secrets)
+{
+    return secrets->rotate == ROTATION_PASSWORD ? "docs/security.md, \"Change root's password by hand\""
+                                                : "docs/rotate-certificates.md, \"Rotate the CA by hand\"";
+}
 
 static const struct {
     const char *phase, *change;
@@ -103,7 +108,7 @@ static bool refuse(const struct rotation *rotation, const struct rotation_facts 
         usher_error_next(err, "run `kubectl usher rotate-ca %s`", steps[rotation_next_ca_step(facts->last)].phase);
     } else if (action == ROTATION_REFUSE_OWN_CERTIFICATES) {
         usher_error_set(err, "the pods of %s also have certificates of your own, which may depend on the old CA", set);
-        usher_error_next(err, MANUAL_STEPS);
+        usher_error_next(err, "follow %s", manual_steps(&rotation->settings->secrets));
     } else if (action == ROTATION_REFUSE_OUTDATED_PODS) {
         usher_error_set(err, "%d of the pods of %s may still run with the certificates from before the last phase",
                         count_outdated(rotation), set);
@@ -113,7 +118,8 @@ static bool refuse(const struct rotation *rotation, const struct rotation_facts 
         usher_error_next(err, "wait until `kubectl usher status` shows a healthy cluster, and try again");
     } else {
         usher_error_set(err, "the cluster may have members outside %s, which this step would lock out", set);
-        usher_error_next(err, "finish the migration or the scaling first. With several sites, " MANUAL_STEPS);
+        usher_error_next(err, "finish the migration or the scaling first. With several sites, follow %s",
+                         manual_steps(&rotation->settings->secrets));
     }
     return usher_error_exit(err, USHER_EXIT_REFUSED);
 }
@@ -151,8 +157,8 @@ static bool read_secret(struct rotation *rotation, struct usher_error *err)
     if (name[0] == '\0') {
         usher_error_set(err, "this release does not generate its %s", is_password ? "password" : "CA");
         usher_error_next(
-            err,
-            "if it is the target of a migration, finish the migration and then detach it. Otherwise " MANUAL_STEPS);
+            err, "if it is the target of a migration, finish the migration and then detach it. Otherwise follow %s",
+            manual_steps(secrets));
         return usher_error_exit(err, USHER_EXIT_REFUSED);
     }
     snprintf(rotation->note_key, sizeof rotation->note_key, "%s" NOTE_SUFFIX, name);
