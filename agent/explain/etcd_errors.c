@@ -74,6 +74,15 @@ static const struct etcd_error {
      .agent = "warns if a member does not trust its own peer certificate. It cannot see what your clients trust",
      .next = "give the client the current CA (docs/applications.md#get-the-ca-certificate). If you have replaced the "
              "CA in one step, put the old files back (docs/rotate-certificates.md)"},
+    {.texts = {"certificate required", "didn't provide a certificate"},
+     .cause = "etcd requires a client certificate, and the client has presented none",
+     .agent = "issues a certificate for each user that asks for one. It cannot see what your clients present",
+     .next = "give the client a certificate of the CA that etcd trusts (docs/client-certificates.md)"},
+    {.texts = {"certificate has expired or is not yet valid"},
+     .cause = "the certificate of the other side has expired, or a clock is wrong",
+     .agent = "warns before a certificate of etcd or its own expires. It does not check those of your clients",
+     .next = "check the clocks, and renew that certificate (docs/security.md#certificate-renewal). Restart a client "
+             "that reads its certificate only once"},
     {.texts = {"user name is empty"},
      .cause = "authentication is enabled, and the client has not logged in",
      .agent = "enables authentication if auth.autoEnable is set, and never disables it",

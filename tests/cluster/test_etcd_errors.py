@@ -287,6 +287,24 @@ def test_a_client_connects_once_it_has_the_ca(bed):
 
 
 @pytest.mark.every_version
+def test_a_client_connects_once_it_has_a_valid_certificate(bed):
+    authority = Authority(bed.folder, "ours")
+    pod, = bed.grow(tls_set(bed, authority, 1, authority.client()))
+
+    def get(*flags):
+        return etcdctl(pod.secure, f"--cacert={authority.ca}", *flags, "--debug", "get", "a")
+
+    def get_with(days):
+        files = authority.sign("application", "/O=shop", "extendedKeyUsage=clientAuth\n", days)
+        return get(f"--cert={files['cert']}", f"--key={files['key']}")
+    assert get().returncode != 0
+    assert errors_in(line_of(pod.etcd, "didn't provide a certificate")) == ["certificate required"]
+    assert get_with(days=-1).returncode != 0
+    assert errors_in(line_of(pod.etcd, "has expired")) == ["certificate has expired or is not yet valid"]
+    assert get_with(days=2).returncode == 0
+
+
+@pytest.mark.every_version
 def test_the_errors_of_authentication(bed, secret, root_logs_in):
     write_users(bed, {"shop": SHOP})
     pod, = with_users(bed.set(1, user="root", password_file=secret))
