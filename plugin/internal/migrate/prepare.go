@@ -21,7 +21,7 @@ const snapshotFailed = "the snapshot failed, so the migration did not start."
 
 // prepare runs the checks, takes the snapshot and defragments, before the first member is added.
 func (m *migration) prepare(ctx context.Context) error {
-	if err := m.checkUsers(ctx); err != nil {
+	if err := m.checkAccess(ctx); err != nil {
 		return err
 	}
 	destination, err := m.chooseSnapshot(ctx)

@@ -56,7 +56,7 @@ func prepare(ctx context.Context, session *cli.Session, file *document) error {
 			return cli.Failf("cannot %s: %s. %s", each.description, kubectl.LastErrorLine(err), p.State())
 		}
 	}
-	p.tell("Both sites are prepared. Change no password and no CA until you have detached the target.")
+	p.tell("Both sites are prepared. Change no user, password, JWT key or CA until you have detached the target.")
 	return nil
 }
 
