@@ -7,7 +7,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"etcd-usher/plugin/internal/cli"
@@ -57,7 +59,19 @@ func prepare(ctx context.Context, session *cli.Session, file *document) error {
 		}
 	}
 	p.tell("Both sites are prepared. Change no user, password, JWT key or CA until you have detached the target.")
+	p.adviseInstalledTarget(ctx)
 	return nil
+}
+
+// adviseInstalledTarget is needed because an upgrade with unchanged values runs no Job. After a failed read, the checks
+// of `migrate` still find outdated certificates.
+func (p *preparation) adviseInstalledTarget(ctx context.Context) {
+	name := p.file.targetName() + "-secrets"
+	if generator, _ := kubectl.Find[batchv1.CronJob](ctx, p.to, "cronjob", name); generator != nil {
+		job := fmt.Sprintf("%s-%d", name, time.Now().Unix())
+		p.tell("The target is installed already. Upgrade it with these values. Then renew its certificates and its users' Secrets from the copies:")
+		p.tell("  " + p.to.Printed("create", "job", job, "--from=cronjob/"+name))
+	}
 }
 
 // tell uses standard error, because the values go to standard output.

@@ -33,6 +33,7 @@ func unprepared() *commandtest.Cluster {
 	c := commandtest.New()
 	c.On("get namespace", commandtest.Absent)
 	c.On("get secret", commandtest.Absent)
+	c.On("get cronjob", commandtest.Absent)
 	c.On("get secret db-ca", secretWith("tls.key", "the key"))
 	c.On("get secret db-users", secretWith(usersKey, sourceUsers))
 	return c
@@ -102,6 +103,15 @@ func TestAPreparedFileKeepsTheUsersCommentsAndHasNoCommand(t *testing.T) {
 		"comments": {source: withText(text), has: []string{"# Ours.\n", "4Gi}} # measured\n", "fullnameOverride: db-b\n"}, lacks: []string{"#   "}},
 		"JSON":     {source: withText(`{"resources": {"limits": {"memory": "4Gi"}}}`), has: []string{"memory: 4Gi\n", "\njoin:\n"}},
 	})
+}
+
+func TestAnInstalledTargetMustRunItsJob(t *testing.T) {
+	if outcome := unprepared().Run(t, preparing, "--yes"); strings.Contains(outcome.Err, "create job") {
+		t.Errorf("before the install, it printed %q", outcome.Err)
+	}
+	c := unprepared()
+	c.On("get cronjob db-b-secrets", commandtest.Prints("{}"))
+	c.Run(t, preparing, "--yes").Expect(cli.Success, "--context east -n prod create job db-b-secrets-", "--from=cronjob/db-b-secrets")
 }
 
 func TestACopyKeepsOnlyTheLabelOfAGeneratedSecret(t *testing.T) {
