@@ -16,8 +16,21 @@ import (
 	"etcd-usher/plugin/internal/site"
 )
 
-// checkAccess runs before the gaining site starts its first member.
-func (m *migration) checkAccess(ctx context.Context) error {
+// checkAccessBefore checks before a site starts its first member. It checks again before the source's members leave,
+// because a migration can pause for days. A rollback to a source that still runs is never held up.
+func (m *migration) checkAccessBefore(ctx context.Context, next action) error {
+	isRollback := m.options.isRollback
+	switch {
+	case next == stepPrepare, next == stepScaleGaining && isRollback && site.Replicas(m.facts[m.gaining].set) == 0:
+		return m.checkAccess(ctx, false)
+	case (next == stepScaleLosing || next == stepRemoveMember) && !isRollback && !m.isAccessChecked:
+		m.isAccessChecked = true
+		return m.checkAccess(ctx, true)
+	}
+	return nil
+}
+
+func (m *migration) checkAccess(ctx context.Context, isUnderWay bool) error {
 	if !site.IsChart(m.facts[m.losing].set) || !site.IsChart(m.facts[m.gaining].set) {
 		return nil
 	}
@@ -27,25 +40,23 @@ func (m *migration) checkAccess(ctx context.Context) error {
 		m.Warnf("cannot compare the users and the JWT keys of both sites. Those of the %s will take effect.", m.gaining)
 		return nil
 	}
+	gaining.hasLeft = gaining.hasLeft && !isUnderWay
 	outdated, added := compareAccess(losing, gaining)
 	if len(outdated) > 0 {
-		return cli.Refusef("the %s would return access that the %s has ended. It still has %s. %s\n%s",
-			m.gaining, m.losing, strings.Join(outdated, ", "), cli.NothingChanged, m.adviceForOutdatedAccess())
+		return cli.Refusef("the %s would return access that the %s has ended. It still has %s.\n%s",
+			m.gaining, m.losing, strings.Join(outdated, ", "), m.adviceForOutdatedAccess())
 	}
-	if len(added) > 0 {
+	if len(added) > 0 && !isUnderWay {
 		m.Warnf("the target will grant access that the source does not, to these users: %s.", strings.Join(added, ", "))
 	}
 	return nil
 }
 
-// adviceForOutdatedAccess includes a Job, because an upgrade with unchanged values runs none.
 func (m *migration) adviceForOutdatedAccess() string {
 	if m.options.isRollback {
 		return "Migrate to a new release instead (docs/migrate-between-clusters.md)."
 	}
-	target := m.sites.Target
-	return "Repeat `kubectl usher values --prepare`, and upgrade the target's release with its output. Then create its users' Secrets, " +
-		"and repeat this command:\n  " + target.Kubectl.Printed("create", "job", target.Set+"-secrets-again", "--from=cronjob/"+target.Set+"-secrets")
+	return "Repeat `kubectl usher values --prepare`, do what it says, and upgrade the target's release with its output. Then repeat this command."
 }
 
 // readAccess leaves empty what the site does not have. Its error never quotes a Secret.
@@ -64,7 +75,7 @@ func (m *migration) readAccess(ctx context.Context, role site.Role) (found acces
 	}
 	record, err := kubectl.Find[corev1.ConfigMap](ctx, client, "configmap", site.RecordName(set))
 	if record != nil {
-		found.hasJoined, found.deletedUsers = record.Data["cluster-id"] != "", formerUsers(record.Data["users"])
+		found.hasLeft, found.deletedUsers = record.Data["cluster-id"] != "", formerUsers(record.Data["users"])
 	}
 	return found, err
 }

@@ -20,7 +20,7 @@ type access struct {
 	users        users // nil if the site manages none
 	deletedUsers []string
 	jwtKey       []byte // nil with simple tokens
-	hasJoined    bool   // the site has had a member
+	hasLeft      bool   // the site had members before this migration
 }
 
 // compareAccess describes what the gaining site has kept, and the losing site has replaced or removed. `added` names
@@ -37,11 +37,11 @@ func compareAccess(losing, gaining access) (outdated, added []string) {
 		kept := gaining.users[name]
 		hasMorePrefixes := !containsAll(current.ReadWrite, kept.ReadWrite) || !containsAll(slices.Concat(current.Read, current.ReadWrite), kept.Read)
 		switch {
-		case !isListed && (gaining.hasJoined || slices.Contains(losing.deletedUsers, name)):
+		case !isListed && (gaining.hasLeft || slices.Contains(losing.deletedUsers, name)):
 			outdated = append(outdated, "the user "+name)
 		case isListed && current.Password != kept.Password:
 			outdated = append(outdated, "another password of "+name)
-		case hasMorePrefixes && gaining.hasJoined:
+		case hasMorePrefixes && gaining.hasLeft:
 			outdated = append(outdated, "further prefixes of "+name)
 		case hasMorePrefixes || !isListed:
 			added = append(added, name)

@@ -50,7 +50,7 @@ func TestAnOutdatedTargetDoesNotReturnAccess(t *testing.T) {
 		"the last user":                        {"", tenant, "c1", "has the user tenant.", ""},
 		"a narrowed prefix":                    {strings.Replace(shop, "/shop/", "/shop/cart/", 1), shop, "c1", "further prefixes of shop.", ""},
 		"a prefix to read only":                {strings.Replace(shop, "readWrite", "read", 1), shop, "c1", "further prefixes of shop.", ""},
-		"a changed password":                   {strings.Replace(shop, "hunter2", "hunter3", 1), shop, "", "--from=cronjob/new-secrets", ""},
+		"a changed password":                   {strings.Replace(shop, "hunter2", "hunter3", 1), shop, "", "values --prepare", ""},
 		"a user of the source":                 {shop + "," + tenant, shop, "c1", "", ""},
 		"a source without users":               {"none", shop, "c1", "", ""},
 		"a user of a new target":               {shop, shop + "," + tenant, "", "", "to these users: tenant."},
@@ -79,6 +79,18 @@ func TestAReplacedJWTKeyDoesNotReturn(t *testing.T) {
 	f.giveJWTKey(f.target, "hunter2")
 	if err := f.migrate(t); err != nil {
 		t.Errorf("with equal keys: %v", err)
+	}
+}
+
+func TestAPasswordThatChangesDuringThePauseKeepsTheSource(t *testing.T) {
+	paused := func(targetUsers string) *fakeCluster {
+		f := withUsers(shop, targetUsers, "c1")
+		f.answers = []string{answer(stepScaleLosing, 0), answer(stepDone, 0)}
+		return f
+	}
+	paused(strings.Replace(shop, "hunter2", "hunter3", 1)).expectRefusal(t, "another password of shop")
+	if err := paused(shop + "," + tenant).migrate(t); err != nil {
+		t.Errorf("with a user that the target has added: %v", err)
 	}
 }
 

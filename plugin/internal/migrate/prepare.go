@@ -21,9 +21,6 @@ const snapshotFailed = "the snapshot failed, so the migration did not start."
 
 // prepare runs the checks, takes the snapshot and defragments, before the first member is added.
 func (m *migration) prepare(ctx context.Context) error {
-	if err := m.checkAccess(ctx); err != nil {
-		return err
-	}
 	destination, err := m.chooseSnapshot(ctx)
 	if err != nil {
 		return err

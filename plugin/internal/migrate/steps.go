@@ -52,6 +52,9 @@ func (m *migration) attempt(ctx context.Context, next step) error {
 	if err := m.refuseUnrelatedSource(ctx); err != nil {
 		return err
 	}
+	if err := m.checkAccessBefore(ctx, next.action); err != nil {
+		return err
+	}
 	switch next.action {
 	case stepPrepare:
 		return m.prepare(ctx)
@@ -93,11 +96,6 @@ func (m *migration) judgeAttempt(ctx context.Context, err error) error {
 }
 
 func (m *migration) scaleUp(ctx context.Context, replicas int) error {
-	if m.options.isRollback && site.Replicas(m.facts[m.gaining].set) == 0 { // a rollback has no preparation
-		if err := m.checkAccess(ctx); err != nil {
-			return err
-		}
-	}
 	if m.gaining == site.TargetRole {
 		m.helper.Delete(ctx) // it has the DNS name of the first member
 	}
