@@ -71,6 +71,7 @@ func (p *preparation) adviseInstalledTarget(ctx context.Context) {
 		job := fmt.Sprintf("%s-%d", name, time.Now().Unix())
 		p.tell("The target is installed already. Upgrade it with these values. Then renew its certificates and its users' Secrets from the copies:")
 		p.tell("  " + p.to.Printed("create", "job", job, "--from=cronjob/"+name))
+		p.tell("If the target has members, wait for that Job. Then delete its pods one at a time, because they still have the old Secrets.")
 	}
 }
 

@@ -111,7 +111,7 @@ func TestAnInstalledTargetMustRunItsJob(t *testing.T) {
 	}
 	c := unprepared()
 	c.On("get cronjob db-b-secrets", commandtest.Prints("{}"))
-	c.Run(t, preparing, "--yes").Expect(cli.Success, "--context east -n prod create job db-b-secrets-", "--from=cronjob/db-b-secrets")
+	c.Run(t, preparing, "--yes").Expect(cli.Success, "--context east -n prod create job db-b-secrets-", "--from=cronjob/db-b-secrets", "delete its pods")
 }
 
 func TestACopyKeepsOnlyTheLabelOfAGeneratedSecret(t *testing.T) {
