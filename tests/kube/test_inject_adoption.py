@@ -1,4 +1,6 @@
 """`kubectl usher inject --adoption` on pods: the check reads the running etcd, and an adopted pod never bootstraps."""
+import contextlib
+
 import pytest
 import yaml
 from manifest_installation import MANIFESTS, Installation
@@ -54,14 +56,17 @@ def test_a_script_is_replaced_and_every_member_survives_the_removal(town, namesp
 
 def replace_by_hand(release, pod, name):
     """What `etcdctl member remove` and `member add` do after a lost volume. The new member needs --initial-cluster."""
-    def is_accepted(path, body):
-        try:
-            return call(release.address("kv-0"), f"/v3/cluster/member/{path}", body)
-        except RuntimeError:  # etcd refuses a change for some seconds after a member has restarted
-            return None
-    old = members_of(release)[name]
-    release.lab.wait(lambda: is_accepted("remove", {"ID": old}), f"{name} is removed")
-    release.lab.wait(lambda: is_accepted("add", {"peerURLs": [f"http://{pod}.kv:2380"]}), f"{name} is added")
+    url, old = f"http://{pod}.kv:2380", members_of(release)[name]
+
+    def is_listed_after(path, body):
+        """etcd refuses a change for some seconds after a restart. If the leader was removed, a request can time out, and still take effect."""
+        with contextlib.suppress(RuntimeError, TimeoutError):
+            call(release.address("kv-0"), f"/v3/cluster/member/{path}", body)
+        with contextlib.suppress(RuntimeError, TimeoutError):
+            return any(url in member["peerURLs"] for member in call(release.address("kv-0"), "/v3/cluster/member/list")["members"])
+        return None
+    release.lab.wait(lambda: is_listed_after("remove", {"ID": old}) is False, f"{name} is removed")
+    release.lab.wait(lambda: is_listed_after("add", {"peerURLs": [url]}), f"{name} is added")
     release.lose_volume(pod)
     release.lab.wait(lambda: members_of(release).get(name, old) != old, f"{name} has started")
 
