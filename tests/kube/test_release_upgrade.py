@@ -1,7 +1,8 @@
-"""An upgrade from the previous release and its rollback, with that release's production checklist and a writing application."""
+"""An upgrade from an earlier release and its rollback, with that release's production checklist and a writing application."""
 import re
 
 import pytest
+import yaml
 from agent_containers import REGISTRY, agent_images
 from bed.releases import programs_of
 from lab.image import usher_image
@@ -12,13 +13,15 @@ from release import OUTAGE_S
 from s3_server import KEY
 
 pytestmark = [pytest.mark.slow, pytest.mark.builds_tools]
-PREVIOUS_RELEASE = "402abd4c"
 IMAGE = f"{REGISTRY}/etcd-usher"
 
 
 def write_values(user, checkout):
     checklist = (checkout / "docs/production.md").read_text()
-    (user.folder / "values.yaml").write_text(re.search(r"(?s)```yaml\n(.*?)```", checklist)[1])
+    block = re.search(r"(?s)```yaml\n(.*?)```", checklist)[1]
+    is_addition = block.startswith("# Merge into")  # the checklist of 0.2.0 is a complete file
+    (user.folder / "values.yaml").write_text((checkout / "charts/etcd/values-production.yaml").read_text() if is_addition else block)
+    user.edit(yaml.safe_load(block))
     user.edit({"usher": {"image": {"repository": IMAGE, "tag": "previous"}}, "snapshots": user.backups.values()})
     user.edit({"auth": {"users": [{"name": "shop", "readWrite": ["key-"]}]}})
     user.edit({"separateNodes": "preferred"})  # the lab has one node
@@ -26,6 +29,7 @@ def write_values(user, checkout):
 
 def install(user, checkout):
     user.type(f"kubectl create secret generic etcd-backup --from-literal=AWS_ACCESS_KEY_ID={KEY[0]} --from-literal=AWS_SECRET_ACCESS_KEY={KEY[1]}")
+    user.type("kubectl create secret generic etcd-test-key --from-file=key=backup.key")
     user.type(f"helm install etcd {checkout}/charts/etcd -f values.yaml && kubectl rollout status statefulset/etcd")
     user.lab.wait(lambda: "AuthEnabled" in user.release.kubectl("get", "events"), "authentication is enabled", 120, 1)
     user.load_credentials()
@@ -44,8 +48,9 @@ def check(user, tag, checkout):
         assert int(re.search(r'"restorable_revision": ?(\d+)', result)[1]) >= revision, result
 
 
-def test_the_previous_release_is_upgraded_and_rolled_back(town, namespace, tmp_path):
-    programs = programs_of(PREVIOUS_RELEASE)
+@pytest.mark.parametrize("commit", [pytest.param("e6dc4a58", id="0.3.0"), pytest.param("402abd4c", id="0.2.0", marks=pytest.mark.extended)])
+def test_an_earlier_release_is_upgraded_and_rolled_back(town, namespace, tmp_path, commit):
+    programs = programs_of(commit)
     checkout = programs.parents[1]
     for build, tag in ((programs, "previous"), (BUILD, "current")):
         town.load_image(usher_image(build, f"{IMAGE}:{tag}", into=tmp_path))
