@@ -16,10 +16,7 @@ import (
 	"etcd-usher/plugin/internal/site"
 )
 
-const (
-	releaseAnnotation = "meta.helm.sh/release-name"
-	managerLabel      = "app.kubernetes.io/managed-by"
-)
+const releaseAnnotation = "meta.helm.sh/release-name"
 
 // source is what is left of the migration's source.
 type source struct {
@@ -161,14 +158,14 @@ func (*ignored) UnmarshalJSON([]byte) error { return nil }
 // has copied has no label, but the inventory lists it, or it has the agents' file of users.
 func isOurs(found object, existing content, inventory map[string]string) bool {
 	metadata := existing.Metadata
-	_, hasUsers := existing.Data["users.json"]
+	_, hasUsers := existing.Data[site.UsersKey]
 	switch found.kind {
 	case "networkpolicy":
 		return true
 	case "secret", "configmap":
-		return metadata.Labels[managerLabel] == "etcd-usher" || inventory[found.name] != "" || hasUsers
+		return metadata.Labels[site.ManagerLabel] == site.AgentManager || inventory[found.name] != "" || hasUsers
 	}
-	return metadata.Labels[managerLabel] == "Helm" && metadata.Annotations["helm.sh/resource-policy"] == "keep"
+	return metadata.Labels[site.ManagerLabel] == "Helm" && metadata.Annotations["helm.sh/resource-policy"] == "keep"
 }
 
 // userOf returns a pod that has not ended and names the object, or nothing.

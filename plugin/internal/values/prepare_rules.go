@@ -2,16 +2,14 @@ package values
 
 import (
 	"bytes"
-	"encoding/json"
 	"maps"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"etcd-usher/plugin/internal/site"
 )
 
-const (
-	usersKey    = "users.json"
-	passwordKey = "ETCDCTL_PASSWORD"
-)
+const passwordKey = "ETCDCTL_PASSWORD"
 
 // secretCopy is a Secret of the source that the target needs.
 type secretCopy struct {
@@ -58,14 +56,13 @@ func haveSameContent(source, target *corev1.Secret) bool {
 
 // passwordsIn returns the application users' passwords by name. It is empty for any other Secret.
 func passwordsIn(secret *corev1.Secret) map[string]string {
-	var file struct {
-		Users map[string]struct{ Password string }
+	if secret == nil {
+		return nil
 	}
+	users, _ := site.ParseUsers(secret.Data[site.UsersKey])
 	passwords := map[string]string{}
-	if secret != nil && json.Unmarshal(secret.Data[usersKey], &file) == nil {
-		for name, user := range file.Users {
-			passwords[name] = user.Password
-		}
+	for name, user := range users {
+		passwords[name] = user.Password
 	}
 	return passwords
 }
@@ -78,9 +75,8 @@ func bringsOtherPassword(own *corev1.Secret, password string) bool {
 // labelsOfCopy keeps only the mark of a generated Secret, by which `delete-source` later recognizes the copy. Other
 // labels could make Helm or a controller claim it.
 func labelsOfCopy(source *corev1.Secret) map[string]string {
-	const key, agent = "app.kubernetes.io/managed-by", "etcd-usher"
-	if source.Labels[key] != agent {
+	if source.Labels[site.ManagerLabel] != site.AgentManager {
 		return nil
 	}
-	return map[string]string{key: agent}
+	return map[string]string{site.ManagerLabel: site.AgentManager}
 }

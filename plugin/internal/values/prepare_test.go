@@ -10,6 +10,7 @@ import (
 	"etcd-usher/plugin/internal/cli"
 	"etcd-usher/plugin/internal/command"
 	"etcd-usher/plugin/internal/commandtest"
+	"etcd-usher/plugin/internal/site"
 )
 
 const sourceUsers = `{"owner":"west","users":{"shop":{"password":"one"}}}`
@@ -35,7 +36,7 @@ func unprepared() *commandtest.Cluster {
 	c.On("get secret", commandtest.Absent)
 	c.On("get cronjob", commandtest.Absent)
 	c.On("get secret db-ca", secretWith("tls.key", "the key"))
-	c.On("get secret db-users", secretWith(usersKey, sourceUsers))
+	c.On("get secret db-users", secretWith(site.UsersKey, sourceUsers))
 	return c
 }
 
@@ -61,7 +62,7 @@ func TestPrepareCanBeRepeatedAfterTheInstall(t *testing.T) {
 	c := unprepared()
 	c.On("get namespace", commandtest.Forbidden)
 	c.On("get secret db-b-ca", secretWith("tls.key", "the key"))
-	c.On("get secret db-b-users", secretWith(usersKey, strings.Replace(sourceUsers, "west", "east", 1)))
+	c.On("get secret db-b-users", secretWith(site.UsersKey, strings.Replace(sourceUsers, "west", "east", 1)))
 	c.On("get secret db-b-user-shop", secretWith(passwordKey, "one"))
 	c.OnCall("get secret s3", func(call commandtest.Call) commandtest.Reply { return secretWith("key", call.Context) })
 	outcome := c.Run(t, preparing, "--yes")
@@ -77,7 +78,7 @@ func TestPrepareChangesNothingIfASecretIsInDoubt(t *testing.T) {
 		want  string
 	}{
 		{"get secret db-b-ca", secretWith("tls.key", "another key"), cli.Refused, "delete secret db-b-ca"},
-		{"get secret db-b-users", secretWith(usersKey, strings.Replace(sourceUsers, "one", "two", 1)), cli.Refused, "delete secret db-b-users"},
+		{"get secret db-b-users", secretWith(site.UsersKey, strings.Replace(sourceUsers, "one", "two", 1)), cli.Refused, "delete secret db-b-users"},
 		{"get secret db-b-user-shop", secretWith(passwordKey, "two"), cli.Refused, "delete secret db-b-user-shop"},
 		{"get secret db-ca", commandtest.Absent, cli.Refused, "has lost its Secret db-ca"},
 		{"get secret db-b-ca", commandtest.Forbidden, cli.Failed, "cannot read the Secret db-b-ca"},
