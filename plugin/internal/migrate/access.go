@@ -5,8 +5,8 @@ package migrate
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,35 +16,39 @@ import (
 	"etcd-usher/plugin/internal/site"
 )
 
-// checkAccessBefore checks before a site starts its first member. It checks again before the source's members leave,
-// because a migration can pause for days. A rollback to a source that still runs is never held up.
+// accessDiffers is the name of this check in --ignore-checks. Only the plugin knows it.
+const accessDiffers = "access-differs"
+
 func (m *migration) checkAccessBefore(ctx context.Context, next action) error {
-	isRollback := m.options.isRollback
-	switch {
-	case next == stepPrepare, next == stepScaleGaining && isRollback && site.Replicas(m.facts[m.gaining].set) == 0:
-		return m.checkAccess(ctx, false)
-	case (next == stepScaleLosing || next == stepRemoveMember) && !isRollback && !m.isAccessChecked:
-		m.isAccessChecked = true
-		return m.checkAccess(ctx, true)
+	when := accessCheckBefore(next, m.options.isRollback, site.Replicas(m.facts[m.gaining].set))
+	if when == noAccessCheck || when == m.accessChecked || !site.IsChart(m.facts[m.losing].set) || !site.IsChart(m.facts[m.gaining].set) {
+		return nil
 	}
+	if err := m.checkAccess(ctx, when == beforeRemoval); err != nil {
+		return err
+	}
+	m.accessChecked = when
 	return nil
 }
 
 func (m *migration) checkAccess(ctx context.Context, isUnderWay bool) error {
-	if !site.IsChart(m.facts[m.losing].set) || !site.IsChart(m.facts[m.gaining].set) {
-		return nil
+	losing, err := m.readAccess(ctx, m.losing)
+	if err != nil {
+		return m.cannotCompareAccess(m.losing, err)
 	}
-	losing, losingErr := m.readAccess(ctx, m.losing)
-	gaining, gainingErr := m.readAccess(ctx, m.gaining)
-	if losingErr != nil || gainingErr != nil {
-		m.Warnf("cannot compare the users and the JWT keys of both sites. Those of the %s will take effect.", m.gaining)
-		return nil
+	gaining, err := m.readAccess(ctx, m.gaining)
+	if err != nil {
+		return m.cannotCompareAccess(m.gaining, err)
 	}
 	gaining.hasLeft = gaining.hasLeft && !isUnderWay
-	outdated, added := compareAccess(losing, gaining)
-	if len(outdated) > 0 {
-		return cli.Refusef("the %s would return access that the %s has ended. It still has %s.\n%s",
-			m.gaining, m.losing, strings.Join(outdated, ", "), m.adviceForOutdatedAccess())
+	differences, added := compareAccess(losing, gaining)
+	if len(differences) > 0 {
+		found := fmt.Sprintf("the %s would grant access that the %s does not. It has %s.", m.gaining, m.losing, strings.Join(differences, ", "))
+		if !m.options.ignores(accessDiffers) {
+			return cli.Refusef("%s\nIf you have changed that at the %s on purpose, add --ignore-checks=%s.\nOtherwise, %s",
+				found, m.gaining, accessDiffers, m.adviceForOutdatedAccess())
+		}
+		m.Warnf("%s IGNORED by --ignore-checks.", found)
 	}
 	if len(added) > 0 && !isUnderWay {
 		m.Warnf("the target will grant access that the source does not, to these users: %s.", strings.Join(added, ", "))
@@ -52,23 +56,37 @@ func (m *migration) checkAccess(ctx context.Context, isUnderWay bool) error {
 	return nil
 }
 
-func (m *migration) adviceForOutdatedAccess() string {
-	if m.options.isRollback {
-		return "Migrate to a new release instead (docs/migrate-between-clusters.md)."
+// cannotCompareAccess lets a user go on who may not read Secrets, because 0.3.0 needed no such permission.
+func (m *migration) cannotCompareAccess(role site.Role, cause error) error {
+	found := fmt.Sprintf("cannot compare the users and the JWT keys of both sites. At the %s: %s.", role, kubectl.LastErrorLine(cause))
+	if kubectl.IsForbidden(cause) || m.options.ignores(accessDiffers) {
+		m.Warnf("%s Those of the %s will take effect.", found, m.gaining)
+		return nil
 	}
-	return "Repeat `kubectl usher values --prepare`, do what it says, and upgrade the target's release with its output. Then repeat this command."
+	return cli.Failf("%s\nCorrect that, and repeat this command. To let those of the %s take effect without a comparison, add --ignore-checks=%s.",
+		found, m.gaining, accessDiffers)
 }
 
-// readAccess leaves empty what the site does not have. Its error never quotes a Secret.
-func (m *migration) readAccess(ctx context.Context, role site.Role) (found access, err error) {
-	client, set := m.siteOf(role).Kubectl, m.facts[role].set
-	var file struct{ Users users }
-	text, err := readSecretKey(ctx, client, set.Name+"-users", "users.json")
-	if err != nil || (text != nil && json.Unmarshal(text, &file) != nil) {
-		return access{}, errors.New("cannot read users.json")
+func (m *migration) adviceForOutdatedAccess() string {
+	if m.options.isRollback {
+		return "migrate to a new release instead (docs/migrate-between-clusters.md)."
 	}
-	found.users = file.Users
-	if name := jwtSecretOf(set); name != "" {
+	return "repeat `kubectl usher values --prepare` with a new output file, and do what it says. Then repeat this command."
+}
+
+// readAccess leaves empty what the site's pods do not mount. Its error never quotes a Secret.
+func (m *migration) readAccess(ctx context.Context, role site.Role) (found access, err error) {
+	client, set := m.siteOf(role).Kubectl.Quiet(), m.facts[role].set
+	if name := site.SecretOfVolume(set, "users"); name != "" {
+		text, err := readSecretKey(ctx, client, name, site.UsersKey)
+		if err != nil {
+			return access{}, err
+		}
+		if found.users, err = site.ParseUsers(text); err != nil {
+			return access{}, err
+		}
+	}
+	if name := site.SecretOfVolume(set, "jwt-key"); name != "" {
 		if found.jwtKey, err = readSecretKey(ctx, client, name, "jwt.key"); err != nil {
 			return access{}, err
 		}
@@ -80,11 +98,15 @@ func (m *migration) readAccess(ctx context.Context, role site.Role) (found acces
 	return found, err
 }
 
-// readSecretKey returns nil if the Secret does not exist.
 func readSecretKey(ctx context.Context, client kubectl.Client, name, key string) ([]byte, error) {
 	secret, err := kubectl.Find[corev1.Secret](ctx, client, "secret", name)
-	if secret == nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case secret == nil:
+		return nil, errors.New("the Secret " + name + " does not exist")
+	case len(secret.Data[key]) == 0:
+		return nil, errors.New("the Secret " + name + " has no " + key)
 	}
-	return secret.Data[key], err
+	return secret.Data[key], nil
 }

@@ -6,18 +6,32 @@ import (
 	"maps"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
+	"etcd-usher/plugin/internal/site"
 )
 
-// users are those of a site's users.json, by name.
-type users map[string]struct {
-	Password        string
-	Read, ReadWrite []string
+// accessCheck is a moment at which the sites are compared.
+type accessCheck int
+
+const (
+	noAccessCheck accessCheck = iota
+	beforeStart               // of the gaining site's first member
+	beforeRemoval             // of the source's members, because a migration can pause for days
+)
+
+// accessCheckBefore never holds up a rollback to a source that still runs.
+func accessCheckBefore(next action, isRollback bool, gainingReplicas int) accessCheck {
+	switch {
+	case next == stepPrepare, next == stepScaleGaining && isRollback && gainingReplicas == 0:
+		return beforeStart
+	case (next == stepScaleLosing || next == stepRemoveMember) && !isRollback:
+		return beforeRemoval
+	}
+	return noAccessCheck
 }
 
 // access is what a release of charts/etcd lets clients log in with.
 type access struct {
-	users        users // nil if the site manages none
+	users        site.Users // nil if the site manages none
 	deletedUsers []string
 	jwtKey       []byte // nil with simple tokens
 	hasLeft      bool   // the site had members before this migration
@@ -61,14 +75,4 @@ func formerUsers(text string) []string {
 		return nil
 	}
 	return claims.Former
-}
-
-// jwtSecretOf returns nothing for a release with simple tokens.
-func jwtSecretOf(set *appsv1.StatefulSet) string {
-	for _, volume := range set.Spec.Template.Spec.Volumes {
-		if volume.Name == "jwt-key" && volume.Secret != nil {
-			return volume.Secret.SecretName
-		}
-	}
-	return ""
 }

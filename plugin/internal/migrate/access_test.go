@@ -14,24 +14,28 @@ import (
 
 const shop, tenant = `"shop":{"password":"hunter2","readWrite":["/shop/"]}`, `"tenant":{"password":"x"}`
 
-// withUsers takes "none" for a site without the Secret. Only a target that was rolled back has a cluster ID.
+// withUsers takes "none" for a site that manages no users. Only a target that was rolled back has a cluster ID.
 func withUsers(sourceUsers, targetUsers, targetCluster string) *fakeCluster {
 	f := newCluster(answer(stepPrepare, 0), answer(stepDone, 0))
 	f.source.Annotations[site.ReplicaCountAnnotation], f.target.Annotations[site.ReplicaCountAnnotation] = "1", "1"
 	f.addConfigMap("old-usher", map[string]string{"cluster-id": "c1", "users": `{"former":["gone"]}`})
 	f.addConfigMap("new-usher", map[string]string{"cluster-id": targetCluster})
-	for name, listed := range map[string]string{"old-users": sourceUsers, "new-users": targetUsers} {
+	for set, listed := range map[*appsv1.StatefulSet]string{f.source: sourceUsers, f.target: targetUsers} {
 		if listed != "none" {
-			f.secrets = append(f.secrets, corev1.Secret{Name: name, Data: map[string][]byte{"users.json": []byte(`{"users":{` + listed + "}}")}})
+			f.mountSecret(set, "users", site.UsersKey, `{"users":{`+listed+"}}")
 		}
 	}
 	return f
 }
 
+func (f *fakeCluster) mountSecret(set *appsv1.StatefulSet, volume, key, text string) {
+	name, pod := set.Name+"-"+volume, &set.Spec.Template.Spec
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volume, Secret: &corev1.SecretVolumeSource{SecretName: name}})
+	f.secrets = append(f.secrets, corev1.Secret{Name: name, Data: map[string][]byte{key: []byte(text)}})
+}
+
 func (f *fakeCluster) giveJWTKey(set *appsv1.StatefulSet, key string) {
-	name := "key-of-" + set.Name
-	set.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "jwt-key", Secret: &corev1.SecretVolumeSource{SecretName: name}}}
-	f.secrets = append(f.secrets, corev1.Secret{Name: name, Data: map[string][]byte{"jwt.key": []byte(key)}})
+	f.mountSecret(set, "jwt-key", "jwt.key", key)
 }
 
 func (f *fakeCluster) expectRefusal(t *testing.T, want string) {
@@ -54,7 +58,6 @@ func TestAnOutdatedTargetDoesNotReturnAccess(t *testing.T) {
 		"a user of the source":                 {shop + "," + tenant, shop, "c1", "", ""},
 		"a source without users":               {"none", shop, "c1", "", ""},
 		"a user of a new target":               {shop, shop + "," + tenant, "", "", "to these users: tenant."},
-		"a file that is not JSON":              {shop + ",", shop, "c1", "", "cannot compare"},
 	} {
 		f := withUsers(test.source, test.target, test.cluster)
 		if test.refusal != "" {
@@ -101,7 +104,7 @@ func TestARollbackDoesNotReturnAPassword(t *testing.T) {
 		f.source.Spec.Replicas = &sourceReplicas
 		return f
 	}
-	rollingBack(0).expectRefusal(t, "Migrate to a new release")
+	rollingBack(0).expectRefusal(t, "migrate to a new release")
 	if err := rollingBack(1).migrate(t); err != nil {
 		t.Errorf("a source that still has a member must be able to take the cluster back: %v", err)
 	}
@@ -109,8 +112,43 @@ func TestARollbackDoesNotReturnAPassword(t *testing.T) {
 
 func TestAMigrationNeedsNoPermissionForSecrets(t *testing.T) {
 	f := withUsers(shop, tenant, "c1")
-	f.failCalls("get secret", exitWith(1, "Forbidden"))
+	f.failCalls("get secret", exitWith(1, "Error from server (Forbidden): secrets"))
 	if err := f.migrate(t); err != nil || !strings.Contains(f.warnings.String(), "cannot compare the users") {
 		t.Errorf("got %v and %q", err, &f.warnings)
+	}
+}
+
+func TestAnUnreadSecretStopsTheMigration(t *testing.T) {
+	for cause, arrange := range map[string]func(*fakeCluster){
+		"i/o timeout":             func(f *fakeCluster) { f.failCalls("get secret", exitWith(1, "i/o timeout")) },
+		"does not exist":          func(f *fakeCluster) { f.secrets = nil },
+		"has no users.json":       func(f *fakeCluster) { f.secrets[0].Data = nil },
+		"users.json is not valid": func(f *fakeCluster) { f.secrets[0].Data[site.UsersKey] = []byte("hunter2") },
+	} {
+		f := withUsers(shop, shop, "")
+		arrange(f)
+		if err := f.migrate(t); cli.CodeOf(err) != cli.Failed || !strings.Contains(err.Error(), cause) || strings.Contains(err.Error(), "hunter") {
+			t.Errorf("%s: got %v", cause, err)
+		}
+
+		f = withUsers(shop, shop, "")
+		arrange(f)
+		f.options.ignoredChecks = []string{accessDiffers}
+		if err := f.migrate(t); err != nil || !strings.Contains(f.warnings.String(), cause) {
+			t.Errorf("%s, if ignored: got %v and %q", cause, err, &f.warnings)
+		}
+	}
+}
+
+func TestADeliberateDifferenceCanBeAccepted(t *testing.T) {
+	withUsers(shop, shop+","+tenant, "c1").expectRefusal(t, "--ignore-checks=access-differs")
+
+	f := withUsers(shop, shop+","+tenant, "c1")
+	f.options.ignoredChecks = []string{accessDiffers, "volume-too-small"}
+	if err := f.migrate(t); err != nil || !strings.Contains(f.warnings.String(), "the user tenant. IGNORED") {
+		t.Errorf("got %v and %q", err, &f.warnings)
+	}
+	if flags := f.options.preflightFlags(); !slices.Equal(flags, []string{"--ignore-checks=volume-too-small"}) {
+		t.Errorf("the agent rejects a name that it does not know, but gets %q", flags)
 	}
 }

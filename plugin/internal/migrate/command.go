@@ -47,16 +47,16 @@ type migration struct {
 	agent           agent.Agent // the target's agent that is asked; it has no Pod before the first is selected
 	source          sourceCheck
 
-	facts           facts        // the latest observation
-	losingPods      []corev1.Pod // as of that observation
-	gainingSize     int          // the members that the gaining site will have
-	bothSitesRun    bool         // both StatefulSets may have members
-	isPrepared      bool         // the checks, the snapshot and the defragmentation are complete, or are not needed
-	isAccessChecked bool         // before the first removal of this run
-	clientsMoved    bool
-	refusals        int // how often in a row the agent has refused a step
-	wait            waitState
-	history         history
+	facts         facts        // the latest observation
+	losingPods    []corev1.Pod // as of that observation
+	gainingSize   int          // the members that the gaining site will have
+	bothSitesRun  bool         // both StatefulSets may have members
+	isPrepared    bool         // the checks, the snapshot and the defragmentation are complete, or are not needed
+	accessChecked accessCheck  // the latest that this run has passed
+	clientsMoved  bool
+	refusals      int // how often in a row the agent has refused a step
+	wait          waitState
+	history       history
 }
 
 // Command describes the command.

@@ -19,7 +19,7 @@ type Options struct {
 	clients       string // "moved" skips the question
 	snapshot      string // a file, or noSnapshot; empty is the default
 	keep          string // a number of revisions; empty is no compaction
-	ignoredChecks string // separated by commas
+	ignoredChecks []string
 	isRollback    bool
 }
 
@@ -46,10 +46,7 @@ func (o *Options) Flags(env *command.Env) []command.Flag {
 }
 
 func (o *Options) ignoreChecks(names string) error {
-	if o.ignoredChecks != "" {
-		o.ignoredChecks += ","
-	}
-	o.ignoredChecks += names
+	o.ignoredChecks = append(o.ignoredChecks, strings.Split(names, ",")...)
 	return nil
 }
 
@@ -73,11 +70,14 @@ func (o *Options) memberCount() int {
 
 // ignores is true if --ignore-checks names this check.
 func (o *Options) ignores(check string) bool {
-	return slices.Contains(strings.Split(o.ignoredChecks, ","), check)
+	return slices.Contains(o.ignoredChecks, check)
 }
 
 // preflightFlags are the flags that every run of preflight gets.
-func (o *Options) preflightFlags() []string { return optionalFlag("--ignore-checks", o.ignoredChecks) }
+func (o *Options) preflightFlags() []string {
+	names := slices.DeleteFunc(slices.Clone(o.ignoredChecks), func(name string) bool { return name == accessDiffers })
+	return optionalFlag("--ignore-checks", strings.Join(names, ","))
+}
 
 // optionalFlag returns no word for an empty value.
 func optionalFlag(name, value string) []string {

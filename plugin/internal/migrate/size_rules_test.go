@@ -128,7 +128,7 @@ func TestTheWordsOfAQuestion(t *testing.T) {
 }
 
 func TestWhichNumbersTheFlagsAccept(t *testing.T) {
-	for options, want := range map[Options]cli.Code{
+	for options, want := range map[*Options]cli.Code{
 		{}:                                cli.Success,
 		{Members: "5", keep: "0"}:         cli.Success,
 		{Members: "0"}:                    cli.Usage,
