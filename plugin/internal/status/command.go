@@ -88,7 +88,7 @@ func (s *status) run(ctx context.Context, _ []string) error {
 	}
 	s.showPods(ctx, seen)
 	if len(found.clusters) == 0 {
-		return noReport(seen)
+		return noReport(seen, func(set string) bool { return awaitsMigration(ctx, seen, set) })
 	}
 	return cli.Failf("the state of these StatefulSets is unknown: %s", strings.Join(found.unknown, " "))
 }

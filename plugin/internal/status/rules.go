@@ -195,9 +195,9 @@ func resultOf(seen []observation, found reports) agent.Extended {
 	return agent.Extended{Fields: fields, Object: found.clusters[0].output}
 }
 
-// noReport is the error if no agent has responded.
-func noReport(seen []observation) error {
-	if len(seen) == 1 && len(seen[0].unfinished) == 1 && seen[0].unfinished[0].State == unjoinedTarget {
+// noReport is the error if no agent has responded. `waits` says whether the pods of a StatefulSet wait for `migrate`.
+func noReport(seen []observation, waits func(set string) bool) error {
+	if len(seen) == 1 && len(seen[0].unfinished) == 1 && seen[0].unfinished[0].State == unjoinedTarget && waits(seen[0].unfinished[0].Set) {
 		target := seen[0].unfinished[0]
 		return cli.Failf("no agent responded. The agents of %s start only when the migration begins.\nNext, %s", target.Set, target.Next)
 	}

@@ -91,11 +91,15 @@ func TestSummaryOf(t *testing.T) {
 
 func TestAWaitingTargetEndsWithTheMigration(t *testing.T) {
 	target := seenIn("east", fake.Pod("etcd-b-0"))
-	if got := noReport([]observation{target}).Error(); !strings.Contains(got, "may still be serving") {
+	waits, hasBegun := func(string) bool { return true }, func(string) bool { return false }
+	if got := noReport([]observation{target}, waits).Error(); !strings.Contains(got, "may still be serving") {
 		t.Errorf("without a procedure, got %q", got)
 	}
 	target.unfinished = []procedure{{Set: "etcd-b", State: unjoinedTarget, Next: "run `migrate`"}}
-	if got := noReport([]observation{target}).Error(); !strings.HasSuffix(got, "when the migration begins.\nNext, run `migrate`") {
+	if got := noReport([]observation{target}, hasBegun).Error(); !strings.Contains(got, "may still be serving") {
+		t.Errorf("after the migration has begun, got %q", got)
+	}
+	if got := noReport([]observation{target}, waits).Error(); !strings.HasSuffix(got, "when the migration begins.\nNext, run `migrate`") {
 		t.Errorf("got %q", got)
 	}
 }
