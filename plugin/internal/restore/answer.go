@@ -47,6 +47,7 @@ type answer struct {
 	isSnapshotOK bool
 
 	text   string                     // for the user
+	next   string                     // a refusal's next step, which is not in the text, so that the command can end with it
 	fields map[string]json.RawMessage // the whole result
 }
 
@@ -65,6 +66,10 @@ func parseAnswer(reply agent.RawReply) answer {
 	if wordOf(fields["step"]) == "" {
 		return missing
 	}
+	text, next := reply.Text, ""
+	if step(wordOf(fields["step"])) == stepRefuse {
+		text, next = cutNextStep(text)
+	}
 	return answer{
 		step:         step(wordOf(fields["step"])),
 		reason:       wordOf(fields["reason"]),
@@ -72,9 +77,19 @@ func parseAnswer(reply agent.RawReply) answer {
 		request:      wordOf(fields["request"]),
 		plan:         wordOf(fields["plan"]),
 		isSnapshotOK: string(fields["snapshot_ok"]) == "true",
-		text:         reply.Text,
+		text:         text,
+		next:         next,
 		fields:       fields,
 	}
+}
+
+// cutNextStep separates the step with which the text's last line ends, if it has one.
+func cutNextStep(text string) (rest, next string) {
+	before, after, hasStep := strings.CutLast(text, ". Next: ")
+	if !hasStep || strings.Contains(strings.TrimSpace(after), "\n") {
+		return text, ""
+	}
+	return before + ".", strings.TrimSpace(after)
 }
 
 // oldAgentAnswer is what a current agent answers about a pod of the first release.

@@ -4,6 +4,7 @@ package restore
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -165,5 +166,9 @@ func (r *restore) checkStep(got answer) error {
 }
 
 func (r *restore) refusal(got answer) error {
-	return cli.Refusef("the %s was refused (%s). %s", r.Command, got.reason, r.afterRefusal)
+	message := fmt.Sprintf("the %s was refused (%s). %s", r.Command, got.reason, r.afterRefusal)
+	if got.next != "" {
+		message += "\nNext: " + got.next
+	}
+	return cli.Refusef("%s", message)
 }

@@ -96,3 +96,13 @@ func TestTheJSONResult(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusalEndsWithItsNextStep(t *testing.T) {
+	refused := says(stepRefuse, "rescue-may-return")
+	refused.err = "etcd-2 does not respond. Next: start its pod\n"
+	code, stdout, stderr := newCluster(3, refused).runLine("rescue -y")
+	if code != cli.Refused || !strings.HasSuffix(stderr, "Nothing was changed.\nNext: start its pod\n") ||
+		!strings.Contains(stdout, "etcd-2 does not respond.\n") || strings.Contains(stdout, "start its pod") {
+		t.Errorf("got %d, %q and %q", code, stdout, stderr)
+	}
+}
