@@ -123,6 +123,7 @@ def test_etcd_without_the_agent_does_not_get_the_password_of_root(site):
 def test_a_new_cluster_needs_its_own_backup_location(site):
     adopt(site, "--env=USHER_SNAPSHOT_TO=s3://backups/first", "--checked=location")
     assert "would write its backups to s3://backups/first" in render(site, "--new-cluster", code=3)
+    assert "would write its backups" in render(site, "--new-cluster", "--env=USHER_SNAPSHOT_TO=s3://backups/first/", code=3)
     assert "s3://backups/second" in render(site, "--new-cluster", "--env=USHER_SNAPSHOT_TO=s3://backups/second")
 
 

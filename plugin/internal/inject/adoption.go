@@ -82,8 +82,10 @@ func (f *flags) adopted(file *adoption.File) plan.Options {
 }
 
 func (f *flags) usesLocationOf(file *adoption.File) bool {
-	location := f.options.Env[locationVariable]
-	return file != nil && location != "" && slices.Contains(file.Flags, "--env="+locationVariable+"="+location)
+	location := strings.TrimRight(f.options.Env[locationVariable], "/")
+	return file != nil && location != "" && slices.ContainsFunc(file.Flags, func(flag string) bool {
+		return strings.TrimRight(flag, "/") == "--env="+locationVariable+"="+location
+	})
 }
 
 // refuseSharedLocation keeps a new cluster from writing into the backups of the one that the file describes.
