@@ -80,11 +80,10 @@ void restore_report_sources(const struct restore_run *run)
 /* Applications with their own users go on writing, while an agent without a login backs nothing up. */
 static void warn_of_refused_login(const struct restore_run *run)
 {
-    if (run->facts.live_revision == 0 && restore_has_quorum(&run->facts))
-        admin_print(
-            run->admin,
-            "warning: the backups may lack all writes since etcd began to refuse the agent's credentials. To keep "
-            "them, restore a snapshot of a volume (docs/security.md#if-roots-password-is-lost)");
+    if (run->facts.live_revision == 0 && restore_has_quorum(&run->facts) && !run->facts.chosen.is_volume)
+        admin_print(run->admin, "warning: a backup may lack all writes since etcd began to refuse the agent's "
+                                "credentials. A new snapshot with --from-volume has them "
+                                "(docs/security.md#if-roots-password-is-lost)");
 }
 
 static void report_warnings(const struct restore_run *run)

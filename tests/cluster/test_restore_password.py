@@ -169,16 +169,20 @@ def test_a_lost_password_is_reset_through_a_volume(bed, deploy):
     """docs/security.md, "If root's password is lost". The agents get another password while the cluster is paused, as in a reinstall."""
     pods = new_pods(bed, 3)
     west = start_with_auth(deploy(pods))
+    backup = bed.folder / "backup.db"
+    assert west.exec(pods[0], "snapshot", backup).returncode == 0
     put_on_disk(pods, "kept")
     west.scale_to_zero()
     (bed.folder / "password").write_text("generated again")
     west.replicas = 3
     wait_until(lambda: all("--reset-root-password" in str(log_of(pod, "login-refused")) for pod in pods), "the agents name the way out")
+    planned = west.kubectl.usher("restore", "--from", backup, RESET_PASSWORD, "--dry-run")
+    assert "a backup may lack all writes since" in planned.output, planned
     saved = west.exec(pods[0], "snapshot", "-", "--from-volume")
     assert saved.returncode == 0 and b"revision" in saved.stderr, saved.stderr
     (bed.folder / "volume.db").write_bytes(saved.stdout)
     done = west.kubectl.usher("restore", "--from", bed.folder / "volume.db", RESET_PASSWORD, "--yes")
-    assert done.outcome == COMPLETE and "the backups may lack all writes since" in done.output, done
+    assert done.outcome == COMPLETE, done
     client.ROOT_PASSWORD[:] = ["generated again"]
     client.HEADERS_OF.clear()
     assert "kept" in read_keys(pods[0].client)
