@@ -45,6 +45,15 @@ static const struct etcd_error {
      .next = "start this etcd with the agent (docs/drop-in.md#if-an-upgrade-forgot-the-post-renderer). If the cluster "
              "has no agents, run `etcdctl member remove` and `etcdctl member add` for this member, and start it with "
              "the printed variables"},
+    {.texts = {"Was the raft log corrupted"},
+     .cause = "the member has lost log entries that it had acknowledged, because its volume was emptied or rolled back",
+     .agent = "replaces a member whose volume is empty. It keeps data that is only older, unless you permit otherwise",
+     .next = "when the agent reports etcd-not-up, grant the permit archive=ID for the member that it names. That "
+             "archives this data, and the pod joins as a new member (docs/permits.md#each-permit)"},
+    {.texts = {"crc mismatch"},
+     .cause = "a file of the member's WAL is damaged",
+     .agent = "archives the data and joins as a new member if the others have a quorum. Otherwise it waits",
+     .next = "delete no file, and run `kubectl usher status` (docs/disaster-recovery.md#a-volume-is-damaged)"},
     {.texts = {"permanently removed"},
      .cause = "this member was removed from the cluster, so etcd cannot use its data again",
      .agent = "keeps etcd stopped in this pod. A new pod archives the data, and joins as a new member",

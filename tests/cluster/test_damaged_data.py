@@ -1,8 +1,7 @@
 """Data that was damaged while its etcd was down, as after a power cut on a bad disk: a lost volume that is still there."""
 import pytest
 from bed.bulk_writes import put_small_keys
-from bed.damage import garble
-from bed.process import wait_until
+from bed.damage import garble, keep_starting
 
 
 def break_database(pod):
@@ -27,15 +26,6 @@ def archives(pod):
 
 def lines(pod, word):
     return [line for line in (pod.folder / "sidecar.log").read_text(errors="replace").splitlines() if word in line]
-
-
-def keep_starting(pod, condition, what, limit=120):
-    """As the kubelet, until `condition`: an etcd that ends is started again a little later."""
-    def is_so():
-        if not pod.etcd.is_running:
-            pod.start_etcd()
-        return condition()
-    return wait_until(is_so, what, limit, every=1.0)
 
 
 @pytest.mark.parametrize("damage", [break_database, pytest.param(cut_database, marks=pytest.mark.slow), break_wal])

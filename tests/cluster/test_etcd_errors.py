@@ -11,10 +11,13 @@ import pytest
 from bed import client
 from bed.auth import PASSWORD, jwt_flag
 from bed.bed import ROOT, USHER
+from bed.bulk_writes import put_small_keys
 from bed.client import call, encode, post
 from bed.commands import run_admin
+from bed.damage import keep_starting
 from bed.database_size import fill_until_alarm, grow_with_quota, request_compaction, revision_of
 from bed.disks import slow_disk, writes_to
+from bed.logs import log_of
 from bed.plain_members import PlainMember, start_plain_members
 from bed.plugin import PLUGIN
 from bed.process import unless_refused, wait_until
@@ -201,6 +204,44 @@ def test_a_member_without_its_data_is_replaced_by_hand(bed):
     finally:
         for member in members:
             member.etcd.kill()
+
+
+@pytest.mark.every_version
+def test_a_member_with_a_rolled_back_volume_joins_with_a_permit(bed):
+    first, _, last = pods = bed.grow(bed.set(3, leave="asked"))
+    before = last.member_id
+    last.stop()
+    older = shutil.copytree(last.data, bed.folder / "older")
+    last.start_and_wait()
+    put_small_keys(first)
+    bed.settle(pods)
+    last.kill()
+    shutil.rmtree(last.data / "member")
+    shutil.copytree(older, last.data, dirs_exist_ok=True)
+    last.start()
+    assert errors_in(line_of(last.etcd, "is out of range")) == ["Was the raft log corrupted"]
+
+    reported = keep_starting(last, lambda: log_of(last, "etcd-not-up"), "the agent names the member")
+    last.permit("archive=" + re.search(r"member ID is (\w+)", reported[0]["next"])[1])
+    keep_starting(last, lambda: last.probe()[0] == 200 and last.member_id != before, "the pod joins as a new member")
+    bed.check(pods)
+
+
+@pytest.mark.every_version
+def test_a_member_with_a_damaged_wal_joins_by_itself(bed):
+    first, _, last = pods = bed.grow(bed.set(3, leave="asked"))
+    call(first.client, "/v3/kv/put", key(value=encode("intact")))
+    put_small_keys(first)
+    bed.settle(pods)
+    last.stop()
+    wal, = (last.data / "member/wal").glob("*.wal")
+    wal.write_bytes(wal.read_bytes().replace(b"intact", b"broken"))
+    last.start()
+    assert errors_in(line_of(last.etcd, "crc mismatch")) == ["crc mismatch"]
+
+    last.wait_ready_restarting(120)
+    assert log_of(last, "archive-damaged")
+    bed.check(pods)
 
 
 @pytest.mark.every_version
