@@ -487,7 +487,7 @@ const struct setting settings_table[] = {
      .help = "keep every revision of this period, such as 30d, and delete older backups, also in a bucket"},
     {.flag = "snapshot-namespace", .value_name = "NAME", .value = TEXT(snapshot_namespace),
      .commands = FOR_SIDECAR | FOR_SNAPSHOT, .group = backup,
-     .help = "take no backups unless --pod-namespace is this one, so that copied manifests do not share --snapshot-to"},
+     .help = "take no backups unless --pod-namespace is set to this, so that copied manifests do not share --snapshot-to"},
     {.flag = "defrag-at", .alias = "shrink-at", .value_name = "WINDOW", .value = CUSTOM(set_defrag_at),
      .fallback = "off",
      .commands = FOR_SIDECAR, .group = backup,

@@ -3,10 +3,10 @@
 
 #define USHER_REASONS_ADMIN(X)                                                                                         \
     X(900, ORDER_NO_QUORUM, "order-no-quorum", "Orders", "no quorum is reachable, so nothing was changed",             \
-      "start the voters that are down, or set --endpoints to URLs that reach them")                                    \
+      "start the voters that are down, or add URLs that reach them to --endpoints (chart: join.endpoints)")            \
     X(901, ORDER_NO_LEADER, "order-no-leader", "Orders",                                                               \
       "no leader was found: an election is in progress, or the leader is unreachable",                                 \
-      "wait and try again. If this persists, add the leader's client URL to --endpoints")                              \
+      "wait and try again. If this persists, add the leader's client URL to --endpoints (chart: join.endpoints)")      \
     X(902, ORDER_NO_SUCH_MEMBER, "order-no-such-member", "Orders", "the cluster has no such member",                   \
       "use a name or ID from `etcdctl member list`")                                                                   \
     X(910, HANDOVER_DONE, "handover-done", "Orders", "the leadership transfer is complete", NO_REMEDY)                 \

@@ -15,7 +15,7 @@
       "the original bytes either")                                                                                     \
     X(998, IMPORT_TOO_LARGE, "import-too-large", "Orders",                                                             \
       "this value exceeds etcd's v3 request size limit; nothing was written",                                          \
-      "reduce its size, or restart the members with a larger --max-request-bytes")                                     \
+      "reduce its size, or restart the members with a larger --max-request-bytes (chart: extraArgs)")                  \
     X(999, IMPORT_MOST_GONE, "import-most-gone", "Orders",                                                             \
       "most v2 keys disappeared at once; their copies in v3 were not deleted",                                         \
       "if the v2 keys were cleaned up on purpose, finish the import with --writers-moved. If the v3 copies should go " \

@@ -98,7 +98,7 @@
       "cannot join: the set record and --endpoints refer to different clusters or StatefulSets",                       \
       "give each StatefulSet or group of machines its own state (--set-record). After a manual restore, the set "      \
       "record must contain the new cluster ID (docs/disaster-recovery.md). If the set record is correct, list its "    \
-      "members in --endpoints")                                                                                        \
+      "members in --endpoints (chart: join.endpoints)")                                                                \
     X(167, ETCD_IS_TRIED, "etcd-is-tried", "J10",                                                                      \
       "waiting for a trial start of etcd before adding this pod to the cluster",                                       \
       NO_ACTION("nothing. If this persists, etcd's container is not starting: check `kubectl describe pod`"))          \
@@ -109,4 +109,4 @@
       "etcd would reach a peer through an HTTP proxy, and exits if that answers 403",                                  \
       "add the peers' domain to NO_PROXY for every member's etcd, and restart those members. A rollout waits for a "   \
       "pod that has not joined, so first undo the scale-up that created it. If the proxy forwards to every member, "   \
-      "set --ignore-checks=peer-url-proxied")
+      "set --ignore-checks=peer-url-proxied (chart: USHER_IGNORE_CHECKS in usher.extraEnv)")

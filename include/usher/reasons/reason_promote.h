@@ -8,7 +8,8 @@
       NO_ACTION(                                                                                                       \
           "nothing. If this persists, check etcd's log (versions before 3.5.20 and 3.6.4 can lose a promotion)"))      \
     X(302, LIST_UNREAD, "list-unread", "Promote", "cannot read the member list, or it does not contain this member",   \
-      "start the other voters. If they are running, add client URLs that reach them to --endpoints")                   \
+      "start the other voters. If they are running, add client URLs that reach them to --endpoints "                   \
+      "(chart: join.endpoints)")                                                                                       \
     X(303, LEARNER_NOT_STARTED, "learner-not-started", "Promote", "this learner's etcd does not respond yet",          \
       "check etcd's log")                                                                                              \
     X(304, LEADER_UNSEEN, "leader-unseen", "Promote",                                                                  \

@@ -36,8 +36,8 @@
       "give the file from age-keygen with --decryption-key=FILE (for the chart's restore.from: "                       \
       "restore.decryptionKeySecret)")                                                                                  \
     X(1223, STORE_KEY_WRONG, "snapshot-key-wrong", "Snapshots", "the backup is encrypted for another key",             \
-      "give --decryption-key the private key of a recipient that was set when the backup was written; after a key "    \
-      "rotation, put the old and the new key into one file")                                                           \
+      "give --decryption-key (chart: decryptionKeySecret) the private key of a recipient that was set when the "       \
+      "backup was written; after a key rotation, put the old and the new key into one file")                           \
     X(1224, STORE_TWO_WRITERS, "snapshot-two-writers", "Snapshots", "two clusters write to the same backup location",  \
       "if this cluster is a reinstall, the other's backups have the earlier data: restore them if you need it. "       \
       "Let only production use the location (chart: snapshots.to), and then move the other cluster's files out "       \

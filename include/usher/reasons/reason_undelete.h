@@ -27,5 +27,5 @@
       "`etcdctl alarm disarm`")                                                                                        \
     X(1608, UNDELETE_TOO_LARGE, "undelete-too-large", "Undelete",                                                      \
       "some keys exceed a size limit; the other keys were written",                                                    \
-      "restart the members with a larger --max-request-bytes, and run the same command again. For a value of over "    \
-      "6 MB, use `etcdctl get --rev` instead")
+      "restart the members with a larger --max-request-bytes (chart: extraArgs), and run the same command again. For " \
+      "a value of over 6 MB, use `etcdctl get --rev` instead")
