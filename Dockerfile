@@ -19,7 +19,7 @@ ARG REVISION=unknown
 RUN make -C /src -j"$(nproc)" FLAVOUR=static CFLAGS='-g0 -pipe' COMMIT="$REVISION" all && /src/packaging/image-root /src/build/static /image
 
 FROM scratch
-ARG VERSION=0.3.0
+ARG VERSION=0.4.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="etcd-usher" \
       org.opencontainers.image.description="Joins, promotes and removes etcd members beside their pods" \

@@ -255,7 +255,7 @@ int main(int argc, char *argv[])
         return run_restore_test(argv + 2, &stop_signal);
     }
     if (argc == 2 && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "--version") == 0)) {
-        print_message("0.3.0", END);
+        print_message("0.4.0", END);
         return EXIT_DONE;
     }
     if (argc == 2 && (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 || strcmp(argv[1], "help") == 0))

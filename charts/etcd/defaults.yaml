@@ -19,7 +19,7 @@ usher:
   image:
     registry: ''
     repository: ghcr.io/etcd-usher/etcd-usher
-    tag: 0.3.0
+    tag: 0.4.0
     digest: ''
     pullPolicy: IfNotPresent
   mode: auto

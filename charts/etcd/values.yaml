@@ -45,7 +45,7 @@ usher:
     # Image of the agent. A released chart defaults to its own image. In a checkout, the project does not own the default name: run `make image`, push it to your registry, and set this value
     repository: ghcr.io/etcd-usher/etcd-usher
     # Version of etcd-usher. Give each build its own tag: an upgrade with the same tag keeps the old agent
-    tag: 0.3.0
+    tag: 0.4.0
     # Image digest; overrides the tag
     digest: ""
     # Always, IfNotPresent or Never

@@ -1,4 +1,4 @@
 /* The version of this release (docs/releasing.md). */
 #pragma once
 
-#define USHER_VERSION "0.3.0"
+#define USHER_VERSION "0.4.0"

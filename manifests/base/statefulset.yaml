@@ -50,7 +50,7 @@ spec:
         # The agent decides how etcd starts, then monitors it.
         - name: usher
           restartPolicy: Always
-          image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+          image: ghcr.io/etcd-usher/etcd-usher:0.4.0
           imagePullPolicy: IfNotPresent
           command: [etcd-usher]
           args: [sidecar, --with-init]

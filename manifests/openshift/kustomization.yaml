@@ -9,4 +9,4 @@ patches:
     target: {kind: StatefulSet, name: etcd}
 images:
   - {name: gcr.io/etcd-development/etcd, newTag: v3.6.18}
-  - {name: ghcr.io/etcd-usher/etcd-usher, newTag: 0.3.0}
+  - {name: ghcr.io/etcd-usher/etcd-usher, newTag: 0.4.0}

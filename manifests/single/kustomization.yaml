@@ -5,4 +5,4 @@ namespace: etcd
 resources: [../base]
 images:
   - {name: gcr.io/etcd-development/etcd, newTag: v3.6.18}
-  - {name: ghcr.io/etcd-usher/etcd-usher, newTag: 0.3.0}
+  - {name: ghcr.io/etcd-usher/etcd-usher, newTag: 0.4.0}

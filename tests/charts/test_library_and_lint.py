@@ -52,7 +52,7 @@ def test_a_clean_checkout_needs_no_dependency_build(tmp_path):
 def test_packages_hold_what_they_need(tmp_path):
     for chart in (charts.CHART, charts.LIBRARY):
         charts.output_of(charts.helm_path(), "package", chart, "-d", str(tmp_path))
-    packed = charts.template(chart=str(tmp_path / "etcd-0.3.0.tgz"))
+    packed = charts.template(chart=str(tmp_path / "etcd-0.4.0.tgz"))
     assert packed == charts.template()
 
 
@@ -88,8 +88,8 @@ def foreign(tmp_path):
     """A chart of somebody else's, with the lines of the library's README."""
     chart = tmp_path / "foreign"
     (chart / "templates").mkdir(parents=True)
-    (chart / "Chart.yaml").write_text("apiVersion: v2\nname: foreign\nversion: 0.3.0\n"
-                                      f"dependencies:\n  - {{name: etcd-usher, version: 0.3.0, repository: 'file://{charts.LIBRARY}'}}\n")
+    (chart / "Chart.yaml").write_text("apiVersion: v2\nname: foreign\nversion: 0.4.0\n"
+                                      f"dependencies:\n  - {{name: etcd-usher, version: 0.4.0, repository: 'file://{charts.LIBRARY}'}}\n")
     (chart / "templates" / "set.yaml").write_text(FOREIGN)
     (chart / "templates" / "usher.yaml").write_text('{{ include "etcd-usher.objects" . }}\n')
     (chart / "values.yaml").write_text(yaml.safe_dump({"usher": USHER}))

@@ -75,7 +75,7 @@ def test_the_pods_do_not_depend_on_how_many_there_are(case):
 def test_a_new_version_of_the_chart_restarts_nobody(case, found, tmp_path):
     newer = shutil.copytree(charts.CHART, tmp_path / "etcd")
     text = (newer / "Chart.yaml").read_text()
-    (newer / "Chart.yaml").write_text(text.replace("version: 0.3.0\nappVersion", "version: 0.9.9\nappVersion"))
+    (newer / "Chart.yaml").write_text(text.replace("version: 0.4.0\nappVersion", "version: 0.9.9\nappVersion"))
     after = charts.only(charts.objects(*flags_of(case), chart=str(newer)), "StatefulSet")
     before = charts.only(found, "StatefulSet")
     assert after["metadata"]["labels"] != before["metadata"]["labels"]

@@ -40,7 +40,7 @@ extraVolumeMounts:
 
 initContainers:
   - name: usher-install
-    image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+    image: ghcr.io/etcd-usher/etcd-usher:0.4.0
     command: [etcd-usher]
     args: [install, /usher]
     securityContext: &restricted
@@ -57,7 +57,7 @@ initContainers:
       - {name: data, mountPath: /bitnami/etcd/data, subPath: data}
   - name: usher
     restartPolicy: Always
-    image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+    image: ghcr.io/etcd-usher/etcd-usher:0.4.0
     command: [etcd-usher]
     args: [sidecar, --with-init]
     securityContext: *restricted

@@ -11,7 +11,7 @@ spec:
       terminationGracePeriodSeconds: 300
       initContainers:
         - name: usher-install
-          image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+          image: ghcr.io/etcd-usher/etcd-usher:0.4.0
           command: [etcd-usher]
           args: [install, /run/etcd-usher]
           securityContext: {runAsUser: 1000, runAsGroup: 1000, runAsNonRoot: true, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,
@@ -21,7 +21,7 @@ spec:
             - {name: data, mountPath: /var/run/etcd/default.etcd, subPath: default.etcd}     # makes Kubernetes create the data directory, which the agent requires
         - name: usher
           restartPolicy: Always
-          image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+          image: ghcr.io/etcd-usher/etcd-usher:0.4.0
           command: [etcd-usher]
           args: [sidecar, --with-init]
           securityContext: {runAsUser: 1000, runAsGroup: 1000, runAsNonRoot: true, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,

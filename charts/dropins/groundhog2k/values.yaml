@@ -20,7 +20,7 @@ customReadinessProbe:
 # The chart cannot add a volume, so the launcher and the start plan use its shared volume `tmp`.
 extraInitContainers:
   - name: usher-install
-    image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+    image: ghcr.io/etcd-usher/etcd-usher:0.4.0
     command: [etcd-usher]
     args: [install, /tmp]
     securityContext: &restricted
@@ -35,7 +35,7 @@ extraInitContainers:
       - {name: tmp, mountPath: /tmp}
   - name: usher
     restartPolicy: Always
-    image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+    image: ghcr.io/etcd-usher/etcd-usher:0.4.0
     command: [etcd-usher]
     args: [sidecar, --with-init]
     securityContext: *restricted

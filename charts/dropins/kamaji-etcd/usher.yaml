@@ -11,7 +11,7 @@ spec:
       terminationGracePeriodSeconds: 300
       initContainers:
         - name: usher-install
-          image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+          image: ghcr.io/etcd-usher/etcd-usher:0.4.0
           command: [etcd-usher]
           args: [install, /run/etcd-usher]
           securityContext: {runAsUser: 0, runAsGroup: 0, runAsNonRoot: false, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,
@@ -20,7 +20,7 @@ spec:
             - {name: usher, mountPath: /run/etcd-usher}
         - name: usher
           restartPolicy: Always
-          image: ghcr.io/etcd-usher/etcd-usher:0.3.0
+          image: ghcr.io/etcd-usher/etcd-usher:0.4.0
           command: [etcd-usher]
           args: [sidecar, --with-init]
           securityContext: {runAsUser: 0, runAsGroup: 0, runAsNonRoot: false, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,

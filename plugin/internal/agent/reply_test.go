@@ -73,7 +73,7 @@ func TestOnlyAListProvesThatACapabilityIsMissing(t *testing.T) {
 		`{"capabilities":["restores"]}`: Unsupported,
 		`{"capabilities":[]}`:           Unsupported,
 		`{"capabilities":["archives"`:   SupportUnknown,
-		`{"version":"0.3.0"}`:           SupportUnknown,
+		`{"version":"0.4.0"}`:           SupportUnknown,
 		``:                              SupportUnknown,
 	} {
 		if got := listedSupport([]byte(output), "restore"); got != want {

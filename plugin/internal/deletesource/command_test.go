@@ -22,7 +22,7 @@ const (
 	recordAlone = "delete configmap/etcd-usher --ignore-not-found"
 )
 
-var generated = map[string]string{managerLabel: "etcd-usher"}
+var generated = map[string]string{site.ManagerLabel: "etcd-usher"}
 
 func record(data map[string]string) commandtest.Reply {
 	return commandtest.JSON(corev1.ConfigMap{Name: "etcd-usher", Namespace: "prod", Data: data})
@@ -36,7 +36,7 @@ func sourceSet(change func(*appsv1.StatefulSet)) commandtest.Reply {
 	set := commandtest.StatefulSet("etcd")
 	set.Namespace, set.Spec.Replicas = "prod", new(int32(0))
 	set.Annotations = map[string]string{site.ReplicaCountAnnotation: "3", releaseAnnotation: "db"}
-	set.Labels = map[string]string{"helm.sh/chart": "etcd-0.3.0"}
+	set.Labels = map[string]string{"helm.sh/chart": "etcd-0.4.0"}
 	change(set)
 	return commandtest.JSON(set)
 }
@@ -172,13 +172,13 @@ func TestOnlyAReleaseOfItsOwnIsUninstalled(t *testing.T) {
 		code                             cli.Code
 		isUninstalled                    bool
 	}{
-		{"its own", "etcd-0.3.0", "ConfigMap", "0", "team", cli.Success, true},
-		{"Helm fails", "etcd-0.3.0", "ConfigMap", "1", "team", cli.Failed, true},
+		{"its own", "etcd-0.4.0", "ConfigMap", "0", "team", cli.Success, true},
+		{"Helm fails", "etcd-0.4.0", "ConfigMap", "1", "team", cli.Failed, true},
 		{"a subchart", "shop-1.0.0", "ConfigMap", "0", "team", cli.Refused, false},
-		{"Flux", "etcd-0.3.0", "ConfigMap", "0", "helm.toolkit.fluxcd.io/name", cli.Refused, false},
-		{"Argo CD", "etcd-0.3.0", "ConfigMap", "0", "argocd.argoproj.io/instance", cli.Refused, false},
-		{"a claim for backups", "etcd-0.3.0", "PersistentVolumeClaim", "0", "team", cli.Refused, false},
-		{"the target's issuer", "etcd-0.3.0", "Issuer", "0", "team", cli.Refused, false},
+		{"Flux", "etcd-0.4.0", "ConfigMap", "0", "helm.toolkit.fluxcd.io/name", cli.Refused, false},
+		{"Argo CD", "etcd-0.4.0", "ConfigMap", "0", "argocd.argoproj.io/instance", cli.Refused, false},
+		{"a claim for backups", "etcd-0.4.0", "PersistentVolumeClaim", "0", "team", cli.Refused, false},
+		{"the target's issuer", "etcd-0.4.0", "Issuer", "0", "team", cli.Refused, false},
 	} {
 		c, calls := migrated(), fakeHelm(t, test.chart, test.kind, test.status)
 		c.On("get statefulset etcd", sourceSet(func(set *appsv1.StatefulSet) { set.Labels[test.label] = "db" }))
@@ -195,7 +195,7 @@ func TestOnlyAReleaseOfItsOwnIsUninstalled(t *testing.T) {
 
 // An agent in the copy may have taken the record over, but Helm's manifest still names the original's namespace.
 func TestACopiedReleaseIsNotUninstalled(t *testing.T) {
-	c, calls := migrated(), fakeHelm(t, "etcd-0.3.0", "ConfigMap", "0")
+	c, calls := migrated(), fakeHelm(t, "etcd-0.4.0", "ConfigMap", "0")
 	c.On("get statefulset etcd", sourceSet(func(set *appsv1.StatefulSet) { set.Namespace = "copy" }))
 	outcome := c.Run(t, Command, sites+" --yes")
 	outcome.Expect(cli.Refused, "a copy from the namespace prod")

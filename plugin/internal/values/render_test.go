@@ -75,7 +75,7 @@ func TestTheTargetGetsTheAgentsImage(t *testing.T) {
 		})
 	}
 	expectAll(t, map[string]expectation{
-		"a version":     {source: withImage("mirror/usher:0.3.0"), has: []string{"{repository: mirror/usher, tag: 0.3.0}"}},
+		"a version":     {source: withImage("mirror/usher:0.4.0"), has: []string{"{repository: mirror/usher, tag: 0.4.0}"}},
 		"no tag":        {source: withImage("mirror:5000/usher"), has: []string{"{repository: mirror:5000/usher, tag: latest}"}},
 		"a numeric tag": {source: withImage("usher:1.10"), has: []string{"{repository: usher, tag: '1.10'}"}},
 	})

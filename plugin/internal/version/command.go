@@ -17,7 +17,7 @@ import (
 )
 
 // Plugin is the version of the plugin.
-const Plugin = "0.3.0"
+const Plugin = "0.4.0"
 
 const queryLimit = 10 * time.Second
 

@@ -11,7 +11,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
     app.kubernetes.io/version: v3.6.18
-    helm.sh/chart: etcd-0.3.0
+    helm.sh/chart: etcd-0.4.0
 spec:
   maxUnavailable: 1
   selector:
@@ -32,7 +32,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
     app.kubernetes.io/version: v3.6.18
-    helm.sh/chart: etcd-0.3.0
+    helm.sh/chart: etcd-0.4.0
   annotations:
     helm.sh/resource-policy: keep
 automountServiceAccountToken: false
@@ -118,7 +118,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
     app.kubernetes.io/version: v3.6.18
-    helm.sh/chart: etcd-0.3.0
+    helm.sh/chart: etcd-0.4.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -144,7 +144,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
     app.kubernetes.io/version: v3.6.18
-    helm.sh/chart: etcd-0.3.0
+    helm.sh/chart: etcd-0.4.0
 spec:
   type: ClusterIP
   selector:
@@ -169,7 +169,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
     app.kubernetes.io/version: v3.6.18
-    helm.sh/chart: etcd-0.3.0
+    helm.sh/chart: etcd-0.4.0
   annotations:
     etcd-usher.io/agent-level: "4"
     etcd-usher.io/replica-count: "3"
@@ -240,7 +240,7 @@ spec:
         - name: usher-install
           command: [etcd-usher]
           args: [install, "/run/etcd-usher"]
-          image: "ghcr.io/etcd-usher/etcd-usher:0.3.0"
+          image: "ghcr.io/etcd-usher/etcd-usher:0.4.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
@@ -265,7 +265,7 @@ spec:
           restartPolicy: Always
           command: [etcd-usher]
           args: [sidecar, --with-init]
-          image: "ghcr.io/etcd-usher/etcd-usher:0.3.0"
+          image: "ghcr.io/etcd-usher/etcd-usher:0.4.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
@@ -441,7 +441,7 @@ spec:
         - check-members
         - --timeout=40s
         - --endpoints=dns:etcd-headless.default.svc.cluster.local:2379
-      image: "ghcr.io/etcd-usher/etcd-usher:0.3.0"
+      image: "ghcr.io/etcd-usher/etcd-usher:0.4.0"
       imagePullPolicy: IfNotPresent
       terminationMessagePolicy: FallbackToLogsOnError
       securityContext:

@@ -8,7 +8,7 @@ Strings may contain templates ({{ .Release.Name }}) and variables of the pod: $(
 */}}
 
 {{- define "etcd-usher.defaults" -}}
-image: {registry: "", repository: ghcr.io/etcd-usher/etcd-usher, tag: 0.3.0, digest: "", pullPolicy: IfNotPresent}
+image: {registry: "", repository: ghcr.io/etcd-usher/etcd-usher, tag: 0.4.0, digest: "", pullPolicy: IfNotPresent}
 # auto = native sidecar where Kubernetes has it (1.29 and later), else plain.
 mode: auto
 # container = an init container copies the launcher; hook = a postStart hook of the native sidecar does, which starts etcd sooner.
