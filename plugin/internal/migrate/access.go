@@ -7,8 +7,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"etcd-usher/plugin/internal/cli"
@@ -16,8 +18,11 @@ import (
 	"etcd-usher/plugin/internal/site"
 )
 
-// accessDiffers is the name of this check in --ignore-checks. Only the plugin knows it.
-const accessDiffers = "access-differs"
+const (
+	// accessDiffers is the name of this check in --ignore-checks. Only the plugin knows it.
+	accessDiffers = "access-differs"
+	jwtKeyFile    = "jwt.key"
+)
 
 func (m *migration) checkAccessBefore(ctx context.Context, next action) error {
 	when := accessCheckBefore(next, m.options.isRollback, site.Replicas(m.facts[m.gaining].set))
@@ -50,7 +55,7 @@ func (m *migration) checkAccess(ctx context.Context, isUnderWay bool) error {
 		}
 		m.Warnf("%s IGNORED by --ignore-checks.", found)
 	}
-	if len(added) > 0 && !isUnderWay {
+	if len(added) > 0 {
 		m.Warnf("the target will grant access that the source does not, to these users: %s.", strings.Join(added, ", "))
 	}
 	return nil
@@ -63,31 +68,39 @@ func (m *migration) cannotCompareAccess(role site.Role, cause error) error {
 		m.Warnf("%s Those of the %s will take effect.", found, m.gaining)
 		return nil
 	}
-	return cli.Failf("%s\nCorrect that, and repeat this command. To let those of the %s take effect without a comparison, add --ignore-checks=%s.",
-		found, m.gaining, accessDiffers)
+	return cli.Failf("%s\nTo let those of the %s take effect without a comparison, add --ignore-checks=%s.\n"+
+		"Otherwise, correct that, and repeat this command.", found, m.gaining, accessDiffers)
 }
 
 func (m *migration) adviceForOutdatedAccess() string {
 	if m.options.isRollback {
 		return "migrate to a new release instead (docs/migrate-between-clusters.md)."
 	}
-	return "repeat `kubectl usher values --prepare` with a new output file, and do what it says. Then repeat this command."
+	return "repeat `kubectl usher values --prepare` with a new output file, and do what it says. " +
+		"Replace the target's values file with the new one, because the old one would return that access. Then repeat this command."
 }
 
 // readAccess leaves empty what the site's pods do not mount. Its error never quotes a Secret.
 func (m *migration) readAccess(ctx context.Context, role site.Role) (found access, err error) {
 	client, set := m.siteOf(role).Kubectl.Quiet(), m.facts[role].set
 	if name := site.SecretOfVolume(set, "users"); name != "" {
-		text, err := readSecretKey(ctx, client, name, site.UsersKey)
+		data, err := readSecret(ctx, client, name, site.UsersKey)
 		if err != nil {
 			return access{}, err
 		}
-		if found.users, err = site.ParseUsers(text); err != nil {
+		if found.users, err = site.ParseUsers(data[site.UsersKey]); err != nil {
 			return access{}, err
 		}
 	}
 	if name := site.SecretOfVolume(set, "jwt-key"); name != "" {
-		if found.jwtKey, err = readSecretKey(ctx, client, name, "jwt.key"); err != nil {
+		data, err := readSecret(ctx, client, name, jwtKeyFile)
+		if err != nil {
+			return access{}, err
+		}
+		found.jwtKey = data[jwtKeyFile]
+	}
+	if m.options.isRollback { // otherwise the preflight checks try the login
+		if found.login, err = readLogin(ctx, client, set); err != nil {
 			return access{}, err
 		}
 	}
@@ -98,7 +111,28 @@ func (m *migration) readAccess(ctx context.Context, role site.Role) (found acces
 	return found, err
 }
 
-func readSecretKey(ctx context.Context, client kubectl.Client, name, key string) ([]byte, error) {
+// readLogin returns none for agents without a password, or with a second login for the other site.
+func readLogin(ctx context.Context, client kubectl.Client, set *appsv1.StatefulSet) (login, error) {
+	name := site.SecretOfVolume(set, "auth")
+	if name == "" || site.SecretOfVolume(set, "join-auth") != "" {
+		return login{}, nil
+	}
+	key := path.Base(site.AgentVariable(set, "USHER_PASSWORD_FILE"))
+	data, err := readSecret(ctx, client, name, key)
+	if err != nil {
+		return login{}, err
+	}
+	found := login{user: site.AgentVariable(set, "USHER_USER")}
+	for _, each := range []string{key, key + ".previous"} {
+		if password := strings.TrimRight(string(data[each]), "\r\n"); password != "" {
+			found.passwords = append(found.passwords, password)
+		}
+	}
+	return found, nil
+}
+
+// readSecret returns all data of a Secret that has this key.
+func readSecret(ctx context.Context, client kubectl.Client, name, key string) (map[string][]byte, error) {
 	secret, err := kubectl.Find[corev1.Secret](ctx, client, "secret", name)
 	switch {
 	case err != nil:
@@ -108,5 +142,5 @@ func readSecretKey(ctx context.Context, client kubectl.Client, name, key string)
 	case len(secret.Data[key]) == 0:
 		return nil, errors.New("the Secret " + name + " has no " + key)
 	}
-	return secret.Data[key], nil
+	return secret.Data, nil
 }

@@ -34,14 +34,30 @@ type access struct {
 	users        site.Users // nil if the site manages none
 	deletedUsers []string
 	jwtKey       []byte // nil with simple tokens
+	login        login  // empty unless it was read
 	hasLeft      bool   // the site had members before this migration
 }
 
+// login is that of a site's agents.
+type login struct {
+	user      string
+	passwords []string // two while the password is being changed
+}
+
+// excludes is true if etcd can accept only one of the two logins.
+func (l login) excludes(other login) bool {
+	return l.user != "" && l.user == other.user &&
+		!slices.ContainsFunc(l.passwords, func(each string) bool { return slices.Contains(other.passwords, each) })
+}
+
 // compareAccess describes what the gaining site has kept, and the losing site has replaced or removed. `added` names
-// users whose further access may be meant, because the values of a new target can grant it.
+// users that may be meant, because the values of a new target can add them.
 func compareAccess(losing, gaining access) (outdated, added []string) {
 	if losing.jwtKey != nil && gaining.jwtKey != nil && !bytes.Equal(losing.jwtKey, gaining.jwtKey) {
 		outdated = append(outdated, "another JWT key")
+	}
+	if losing.login.excludes(gaining.login) {
+		outdated = append(outdated, "another password of "+gaining.login.user)
 	}
 	if losing.users == nil {
 		return outdated, nil
@@ -55,10 +71,10 @@ func compareAccess(losing, gaining access) (outdated, added []string) {
 			outdated = append(outdated, "the user "+name)
 		case isListed && current.Password != kept.Password:
 			outdated = append(outdated, "another password of "+name)
-		case hasMorePrefixes && gaining.hasLeft:
-			outdated = append(outdated, "further prefixes of "+name)
-		case hasMorePrefixes || !isListed:
+		case !isListed:
 			added = append(added, name)
+		case hasMorePrefixes:
+			outdated = append(outdated, "further prefixes of "+name)
 		}
 	}
 	return outdated, added

@@ -53,6 +53,7 @@ func TestAnOutdatedTargetDoesNotReturnAccess(t *testing.T) {
 		"a user removed since the preparation": {shop, shop + `,"gone":{}`, "", "has the user gone.", ""},
 		"the last user":                        {"", tenant, "c1", "has the user tenant.", ""},
 		"a narrowed prefix":                    {strings.Replace(shop, "/shop/", "/shop/cart/", 1), shop, "c1", "further prefixes of shop.", ""},
+		"a prefix of a new target":             {strings.Replace(shop, "/shop/", "/shop/cart/", 1), shop, "", "further prefixes of shop.", ""},
 		"a prefix to read only":                {strings.Replace(shop, "readWrite", "read", 1), shop, "c1", "further prefixes of shop.", ""},
 		"a changed password":                   {strings.Replace(shop, "hunter2", "hunter3", 1), shop, "", "values --prepare", ""},
 		"a user of the source":                 {shop + "," + tenant, shop, "c1", "", ""},
@@ -85,15 +86,17 @@ func TestAReplacedJWTKeyDoesNotReturn(t *testing.T) {
 	}
 }
 
-func TestAPasswordThatChangesDuringThePauseKeepsTheSource(t *testing.T) {
+func TestAccessThatChangesDuringThePauseKeepsTheSource(t *testing.T) {
 	paused := func(targetUsers string) *fakeCluster {
 		f := withUsers(shop, targetUsers, "c1")
 		f.answers = []string{answer(stepScaleLosing, 0), answer(stepDone, 0)}
 		return f
 	}
 	paused(strings.Replace(shop, "hunter2", "hunter3", 1)).expectRefusal(t, "another password of shop")
-	if err := paused(shop + "," + tenant).migrate(t); err != nil {
-		t.Errorf("with a user that the target has added: %v", err)
+	paused(strings.Replace(shop, `"/shop/"`, `"/shop/","/revoked/"`, 1)).expectRefusal(t, "further prefixes of shop")
+	f := paused(shop + "," + tenant)
+	if err := f.migrate(t); err != nil || !strings.Contains(f.warnings.String(), "to these users: tenant.") {
+		t.Errorf("with a user that the target has added: got %v and %q", err, &f.warnings)
 	}
 }
 
@@ -107,6 +110,31 @@ func TestARollbackDoesNotReturnAPassword(t *testing.T) {
 	rollingBack(0).expectRefusal(t, "migrate to a new release")
 	if err := rollingBack(1).migrate(t); err != nil {
 		t.Errorf("a source that still has a member must be able to take the cluster back: %v", err)
+	}
+}
+
+func TestARollbackStartsNoAgentThatCannotLogIn(t *testing.T) {
+	withRootPasswords := func(source, target string) *fakeCluster {
+		f := withUsers("none", "none", "c1")
+		f.answers, f.options.isRollback = []string{answer(stepScaleGaining, 1), answer(stepDone, 0)}, true
+		f.source.Spec.Replicas = new(int32(0))
+		for _, set := range []*appsv1.StatefulSet{f.source, f.target} {
+			sidecar := site.Container(&set.Spec.Template.Spec, site.SidecarContainer)
+			sidecar.Env = append(sidecar.Env, corev1.EnvVar{Name: "USHER_USER", Value: "root"},
+				corev1.EnvVar{Name: "USHER_PASSWORD_FILE", Value: "/etc/etcd/auth/secret"})
+		}
+		f.mountSecret(f.source, "auth", "secret", source)
+		f.mountSecret(f.target, "auth", "secret", target)
+		return f
+	}
+	withRootPasswords("hunter2", "hunter3").expectRefusal(t, "another password of root")
+	if err := withRootPasswords("hunter2\n", "hunter2").migrate(t); err != nil {
+		t.Errorf("with the same password: %v", err)
+	}
+	changing := withRootPasswords("hunter2", "hunter3")
+	changing.secrets[1].Data["secret.previous"] = []byte("hunter2")
+	if err := changing.migrate(t); err != nil {
+		t.Errorf("while etcd may still have the previous password: %v", err)
 	}
 }
 
