@@ -38,5 +38,6 @@
       "scale the old side back up to its number of members; the migration then continues")                             \
     X(1700, MOVE_SEPARATE, "move-separate", "Move",                                                                    \
       "the source's pods have no member in the target's cluster, so they may run a separate one",                      \
-      "keep the source's volumes, and check that you have named the right source. A target that has its own cluster "  \
-      "must be reinstalled, with `join`. Only if you have removed the source's members, scale it to 0 yourself")
+      "keep the volumes of both sites, and check that you have named the right source. After a restore at the "        \
+      "target, migrate to a new release. Reinstall the target with `join` only if it has no data that you need. If "   \
+      "you have removed the source's members, or a rollback could not add them, scale the source to 0 yourself")
