@@ -93,11 +93,17 @@ func unbreakablePieces(line string) []string {
 		switch last := len(pieces) - 1; {
 		case last >= 0 && strings.Count(pieces[last], "`")%2 == 1:
 			pieces[last] += " " + word
-		case slices.Contains(programs, word) && (at == 0 || words[at-1] != "the"): // not as in "the kubectl context"
+		case beginsCommand(words, at):
 			return append(pieces, strings.Join(words[at:], " "))
 		default:
 			pieces = append(pieces, word)
 		}
 	}
 	return pieces
+}
+
+// beginsCommand is false for the name of a program in "the kubectl context", and in "etcd-usher restore: CAUSE".
+func beginsCommand(words []string, at int) bool {
+	isLabel := at == 0 && len(words) > 1 && strings.HasSuffix(words[1], ":")
+	return slices.Contains(programs, words[at]) && !isLabel && (at == 0 || words[at-1] != "the")
 }

@@ -72,3 +72,10 @@ func TestWrapStepAlignsTheTextWithItsLabel(t *testing.T) {
 		}
 	}
 }
+
+func TestAMessageOfTheAgentIsNoCommand(t *testing.T) {
+	const want = "etcd-usher restore: no rescue is needed,\n  because the cluster has a quorum"
+	if got := wrap("", "etcd-usher restore: no rescue is needed, because the cluster has a quorum", 40); got != want {
+		t.Errorf("got %q", got)
+	}
+}
