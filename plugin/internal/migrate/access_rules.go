@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"etcd-usher/plugin/internal/site"
 )
@@ -65,7 +66,7 @@ func compareAccess(losing, gaining access) (outdated, added []string) {
 	for _, name := range slices.Sorted(maps.Keys(gaining.users)) {
 		current, isListed := losing.users[name]
 		kept := gaining.users[name]
-		hasMorePrefixes := !containsAll(current.ReadWrite, kept.ReadWrite) || !containsAll(slices.Concat(current.Read, current.ReadWrite), kept.Read)
+		hasMorePrefixes := !covers(current.ReadWrite, kept.ReadWrite) || !covers(slices.Concat(current.Read, current.ReadWrite), kept.Read)
 		switch {
 		case !isListed && (gaining.hasLeft || slices.Contains(losing.deletedUsers, name)):
 			outdated = append(outdated, "the user "+name)
@@ -80,8 +81,16 @@ func compareAccess(losing, gaining access) (outdated, added []string) {
 	return outdated, added
 }
 
-func containsAll(list, wanted []string) bool {
-	return !slices.ContainsFunc(wanted, func(each string) bool { return !slices.Contains(list, each) })
+// covers is true if every key under a wanted prefix is under a granted one.
+func covers(granted, wanted []string) bool {
+	for _, prefix := range wanted {
+		// The agent grants nothing for an empty prefix.
+		includesIt := func(each string) bool { return each == prefix || (each != "" && strings.HasPrefix(prefix, each)) }
+		if !slices.ContainsFunc(granted, includesIt) {
+			return false
+		}
+	}
+	return true
 }
 
 // formerUsers takes the key `users` of a set record. For the agents too, an unreadable one counts as absent.
