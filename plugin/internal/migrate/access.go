@@ -29,14 +29,14 @@ func (m *migration) checkAccessBefore(ctx context.Context, next action) error {
 	if when == noAccessCheck || when == m.accessChecked || !site.IsChart(m.facts[m.losing].set) || !site.IsChart(m.facts[m.gaining].set) {
 		return nil
 	}
-	if err := m.checkAccess(ctx, when == beforeRemoval); err != nil {
+	if err := m.checkAccess(ctx, when); err != nil {
 		return err
 	}
 	m.accessChecked = when
 	return nil
 }
 
-func (m *migration) checkAccess(ctx context.Context, isUnderWay bool) error {
+func (m *migration) checkAccess(ctx context.Context, when accessCheck) error {
 	losing, err := m.readAccess(ctx, m.losing)
 	if err != nil {
 		return m.cannotCompareAccess(m.losing, err)
@@ -45,8 +45,10 @@ func (m *migration) checkAccess(ctx context.Context, isUnderWay bool) error {
 	if err != nil {
 		return m.cannotCompareAccess(m.gaining, err)
 	}
-	gaining.hasLeft = gaining.hasLeft && !isUnderWay
-	differences, added := compareAccess(losing, gaining)
+	if losing.login.excludes(gaining.login) {
+		return m.refuseLogin(gaining.login.user)
+	}
+	differences, added := compareAccess(losing, gaining, when)
 	if len(differences) > 0 {
 		found := fmt.Sprintf("the %s would grant access that the %s does not. It has %s.", m.gaining, m.losing, strings.Join(differences, ", "))
 		if !m.options.ignores(accessDiffers) {
@@ -59,6 +61,12 @@ func (m *migration) checkAccess(ctx context.Context, isUnderWay bool) error {
 		m.Warnf("the target will grant access that the source does not, to these users: %s.", strings.Join(added, ", "))
 	}
 	return nil
+}
+
+// refuseLogin has no override, because the pods that a rollback starts could never join.
+func (m *migration) refuseLogin(user string) error {
+	return cli.Refusef("the %s's agents could not log in, because they have another password of %s than the %s. No pod was started.\n"+
+		"Instead of a rollback, migrate to a new release (docs/migrate-between-clusters.md).", m.gaining, user, m.losing)
 }
 
 // cannotCompareAccess lets a user go on who may not read Secrets, because 0.3.0 needed no such permission.
@@ -106,7 +114,7 @@ func (m *migration) readAccess(ctx context.Context, role site.Role) (found acces
 	}
 	record, err := kubectl.Find[corev1.ConfigMap](ctx, client, "configmap", site.RecordName(set))
 	if record != nil {
-		found.hasLeft, found.deletedUsers = record.Data["cluster-id"] != "", formerUsers(record.Data["users"])
+		found.hadMembers, found.deletedUsers = record.Data["cluster-id"] != "", formerUsers(record.Data["users"])
 	}
 	return found, err
 }

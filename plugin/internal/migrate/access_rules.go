@@ -36,7 +36,7 @@ type access struct {
 	deletedUsers []string
 	jwtKey       []byte // nil with simple tokens
 	login        login  // empty unless it was read
-	hasLeft      bool   // the site had members before this migration
+	hadMembers   bool   // its set record has a cluster ID
 }
 
 // login is that of a site's agents.
@@ -53,12 +53,10 @@ func (l login) excludes(other login) bool {
 
 // compareAccess describes what the gaining site has kept, and the losing site has replaced or removed. `added` names
 // users that may be meant, because the values of a new target can add them.
-func compareAccess(losing, gaining access) (outdated, added []string) {
+func compareAccess(losing, gaining access, when accessCheck) (outdated, added []string) {
+	isReturning := gaining.hadMembers && when == beforeStart
 	if losing.jwtKey != nil && gaining.jwtKey != nil && !bytes.Equal(losing.jwtKey, gaining.jwtKey) {
 		outdated = append(outdated, "another JWT key")
-	}
-	if losing.login.excludes(gaining.login) {
-		outdated = append(outdated, "another password of "+gaining.login.user)
 	}
 	if losing.users == nil {
 		return outdated, nil
@@ -68,7 +66,7 @@ func compareAccess(losing, gaining access) (outdated, added []string) {
 		kept := gaining.users[name]
 		hasMorePrefixes := !covers(current.ReadWrite, kept.ReadWrite) || !covers(slices.Concat(current.Read, current.ReadWrite), kept.Read)
 		switch {
-		case !isListed && (gaining.hasLeft || slices.Contains(losing.deletedUsers, name)):
+		case !isListed && (isReturning || slices.Contains(losing.deletedUsers, name)):
 			outdated = append(outdated, "the user "+name)
 		case isListed && current.Password != kept.Password:
 			outdated = append(outdated, "another password of "+name)

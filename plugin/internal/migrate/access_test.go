@@ -131,7 +131,11 @@ func TestARollbackStartsNoAgentThatCannotLogIn(t *testing.T) {
 		f.mountSecret(f.target, "auth", "secret", target)
 		return f
 	}
-	withRootPasswords("hunter2", "hunter3").expectRefusal(t, "another password of root")
+	for _, ignored := range [][]string{nil, {accessDiffers}} {
+		f := withRootPasswords("hunter2", "hunter3")
+		f.options.ignoredChecks = ignored
+		f.expectRefusal(t, "could not log in, because they have another password of root")
+	}
 	if err := withRootPasswords("hunter2\n", "hunter2").migrate(t); err != nil {
 		t.Errorf("with the same password: %v", err)
 	}
