@@ -89,8 +89,8 @@ func (p *preparation) plan(ctx context.Context) error {
 	}
 	if len(p.conflicts) > 0 {
 		return cli.Refusef("%s has Secrets with other keys or passwords than the source's: %s. %s No values were written. "+
-			"Only if no other cluster than this migration's target uses them, delete them, and repeat this command at once: %s", p.targetPlace(),
-			strings.Join(p.conflicts, ", "), cli.NothingChanged, p.to.Printed(append([]string{"delete", "secret"}, p.conflicts...)...))
+			"Only if no application and no other cluster than this migration's target uses them, delete them, and repeat this command at once: %s",
+			p.targetPlace(), strings.Join(p.conflicts, ", "), cli.NothingChanged, p.to.Printed(append([]string{"delete", "secret"}, p.conflicts...)...))
 	}
 	if p.file.sourcePolicy != "" {
 		description := fmt.Sprintf("let the target's pods reach the source, with the NetworkPolicy %s in context %s", p.file.policyName(), p.from.Context)
