@@ -91,7 +91,7 @@ If a pod does not become ready, run `kubectl usher status` (docs/plugin.md), or 
 
 {{- define "etcd.nextNotes" -}}
 {{- if .Values.join.endpoints }}
-Next, to migrate, run `kubectl usher migrate --from SOURCE_CONTEXT --to TARGET_CONTEXT`. It adds these members, and removes the source's. Afterwards, remove `join` from the values, and upgrade.
+Next, to migrate, run `kubectl usher migrate --from SOURCE_CONTEXT --to TARGET_CONTEXT -n {{ .Release.Namespace }}`. It adds these members, and removes the source's. Afterwards, remove `join` from the values, and upgrade.
 {{- else }}
 Next, wait for the pods, and test the cluster:
   kubectl -n {{ .Release.Namespace }} rollout status statefulset/{{ include "etcd.fullname" . }} && helm -n {{ .Release.Namespace }} test {{ .Release.Name }} --logs
