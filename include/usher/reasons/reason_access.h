@@ -33,7 +33,8 @@
       "let the proxy in front of etcd forward HTTP/2, so that the agent can use gRPC. Or set --cert to a certificate " \
       "without a common name (CN), and set --user")                                                                    \
     X(807, ACCESS_WANTS_TLS, "wants-tls", "J15", "etcd requires TLS, but the configured URL uses http",                \
-      "change the URL to https and set --cacert. If etcd requires client certificates, also set --cert and --key")     \
+      "change the URL to https and set --cacert (chart: tls.client). If etcd requires client certificates, also set "  \
+      "--cert and --key (chart: tls.usher.existingSecret)")                                                            \
     X(808, ACCESS_WITHOUT_TLS, "speaks-no-tls", "J15", "etcd does not serve TLS, but the configured URL uses https",   \
       "change the URL to http, or enable TLS on etcd's client URLs (docs/tls.md)")                                     \
     X(809, ACCESS_OUT_OF_TIME, "certificate-out-of-time", "J15", "a TLS certificate has expired or is not yet valid",  \
@@ -43,6 +44,5 @@
       "set --endpoints to the client URLs of the members themselves")                                                  \
     X(811, ACCESS_TLS_FILES, "tls-files-unusable", "J15",                                                              \
       "the agent cannot load its client certificate, key or CA file",                                                  \
-      "check that --cert, --key and --cacert are PEM files (not UTF-16) that the agent can read, and that the key "    \
-      "matches the "                                                                                                   \
-      "certificate and has no passphrase")
+      "check that --cert, --key and --cacert (chart: the Secrets named under tls) are PEM files (not UTF-16) that "    \
+      "the agent can read, and that the key matches the certificate and has no passphrase")

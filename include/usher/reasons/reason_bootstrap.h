@@ -65,7 +65,7 @@
     X(221, RECORD_LACKS_CLUSTER, "record-lacks-cluster", "J16",                                                        \
       "the set record lists members but no cluster ID: it was probably edited by hand",                                \
       "start those members: they write the cluster ID back. Only if all are permanently lost, clear the whole set "    \
-      "record (the ConfigMap or file named by --set-record)")                                                          \
+      "record (--set-record; chart: the ConfigMap NAME-usher)")                                                        \
     X(222, QUORUM_LOST, "quorum-lost", "J15",                                                                          \
       "the quorum is permanently lost: too many voters restarted with empty volumes",                                  \
       "if a lost volume can be reattached, do that first. Otherwise run `kubectl usher rescue`, which compares the "   \
@@ -96,7 +96,7 @@
       "cannot start the restore: members of the old cluster may still be running",                                     \
       "stop all members: check that the StatefulSet's retention policy whenScaled is Retain, scale it to 0, and "      \
       "scale it up again when its pods are gone. To keep the old data instead, remove the permit restore= from the "   \
-      "set record (--set-record)")                                                                                     \
+      "set record (--set-record; chart: the ConfigMap NAME-usher)")                                                    \
     X(230, RESTORE_UNSAID, "restore-unsaid", "B1", "a restore was requested, but no snapshot is configured",           \
       "set --restore-from (chart: restore.from) to the snapshot to restore")                                           \
     X(231, ARCHIVE_REPLACED, "archive-replaced", "B1",                                                                 \

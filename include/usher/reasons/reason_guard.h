@@ -52,8 +52,8 @@
     X(111, CLUSTERS_DISAGREE, "clusters-disagree", "G5",                                                               \
       "the endpoints report different cluster IDs, or an unexpected cluster ID",                                       \
       "compare the reported cluster IDs, then correct --endpoints (chart: join.endpoints) or the set record "          \
-      "(--set-record). After a manual restore, the set record must contain the new cluster ID "                        \
-      "(docs/disaster-recovery.md)")                                                                                   \
+      "(--set-record; chart: the ConfigMap NAME-usher). After a manual restore, the set record must contain the "      \
+      "new cluster ID (docs/disaster-recovery.md)")                                                                    \
     X(184, CLUSTER_UNPROVEN, "cluster-unproven", "G7",                                                                 \
       "not joining: the cluster at the headless Service's address lists no known pod of this set",                     \
       "check that the Service's name resolves only to this StatefulSet's pods: a cached address expires, but a "       \
@@ -62,7 +62,7 @@
     X(116, FORGOTTEN_ANSWERS, "forgotten-answers", "G5",                                                               \
       "an endpoint belongs to a cluster that the set record lists as abandoned",                                       \
       "correct --endpoints (chart: join.endpoints). To join that cluster anyway, remove its ID from the key "          \
-      "`forgotten` in the set record (--set-record)")                                                                  \
+      "`forgotten` in the set record (--set-record; chart: the ConfigMap NAME-usher)")                                 \
     X(112, ENTRY_ELSEWHERE, "entry-elsewhere", "J3",                                                                   \
       "this volume's member is registered at a different peer URL, and may be running there",                          \
       "give this pod the peer URL shown in the member list. If this volume is a copy, restore it as a separate "       \
