@@ -290,6 +290,7 @@ def test_every_setting_of_the_library_reaches_the_agent(rendered):
     others |= {f"USHER_S3_{name}" for name in ("ENDPOINT", "REGION", "CACERT")}  # it gives them by AWS's own names
     others |= {"USHER_S3_IDENTITY"}  # it excludes the Secret of `everything`; see test_backup_identity.py
     others |= {"USHER_USERS_FILE"}  # test_applications.py
+    others |= {"USHER_SNAPSHOT_NAMESPACE"}  # only `inject` sets it; see test_inject_adoption.py
     others |= {"USHER_IGNORE_CHECKS"}  # for exceptions only, so it has no value of its own
     others |= {"USHER_SNAPSHOT_CHANGES", "USHER_SNAPSHOT_COMPRESS", "USHER_SNAPSHOT_RECIPIENTS", "USHER_DECRYPTION_KEY"}  # test_backup_encryption.py
     others |= {"USHER_SNAPSHOT_AT", "USHER_SNAPSHOT_KEEP_FOR"}  # likewise
