@@ -37,7 +37,7 @@ enum {
 struct published_schedule {
     int64_t every_ms; /* 0 = off */
     char to[LOCATION_TEXT_BYTES];
-    char failure[PUBLISHED_TEXT_BYTES]; /* of our own sidecar, until a snapshot succeeds; "" = none */
+    char failure[PUBLISHED_WARNING_BYTES]; /* of our own sidecar, until a snapshot succeeds; "" = none */
 };
 
 struct published_member {

@@ -190,6 +190,24 @@ static void a_member_of_a_replaced_cluster_is_not_ready(void **state)
     assert_int_equal(last.health.held_for, REASON_ARCHIVE_REPLACED);
 }
 
+/* A message that does not fit loses its evidence first, which is etcd's own error. */
+static void a_snapshot_failure_is_published_whole_with_every_remedy(void **state)
+{
+    static struct message failure;
+
+    (void)state;
+    fake.settings.snapshot_every_ms = LONG_MS;
+    sidecar.report.snapshot_failure = &failure;
+    for (unsigned i = 0; reason_at(i) != REASON_UNKNOWN; i++) {
+        message_set_reason(&failure, reason_at(i));
+        message_prepend(&failure, "%s: ", reason_sentence(REASON_SCHEDULE_FAILED));
+        message_seen(&failure, "%0*d", PROBLEM_BYTES, 0);
+        publish_fill(&sidecar, &last);
+        assert_string_equal(last.schedule.failure, failure.text);
+        assert_string_equal(last.warnings[0], failure.text);
+    }
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, scratch_remove)
@@ -202,6 +220,7 @@ int main(void)
                                               TEST(alarms_are_attributed_to_their_members),
                                               TEST(only_one_space_warning_is_published),
                                               TEST(an_etcd_that_does_not_run_is_not_a_lost_quorum),
-                                              TEST(a_member_of_a_replaced_cluster_is_not_ready)};
+                                              TEST(a_member_of_a_replaced_cluster_is_not_ready),
+                                              TEST(a_snapshot_failure_is_published_whole_with_every_remedy)};
     return cmocka_run_group_tests_name("publish_members", tests, NULL, NULL);
 }
