@@ -158,6 +158,10 @@ static void an_etcd_without_an_agent_at_another_site_must_be_stopped(void **stat
     (void)state;
     add_other_site(PRESENCE_NO_REQUESTS);
     check(restore_decide(&facts), STEP_REFUSE, REASON_RESTORE_SITE_RUNS, "east");
+    pods[3].presence = PRESENCE_ETCD_ONLY;
+    check(restore_decide(&facts), STEP_REFUSE, REASON_RESTORE_SITE_RUNS, "east");
+    pods[3].is_gone = true; /* the user is mistaken */
+    check(restore_decide(&facts), STEP_REFUSE, REASON_RESTORE_SITE_RUNS, "east");
 }
 
 static void joining_ignores_other_sites_and_unread_volumes(void **state)
