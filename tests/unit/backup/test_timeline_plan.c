@@ -365,6 +365,24 @@ static void a_time_before_a_restore_may_belong_to_the_source(void **state)
     assert_int_equal(timeline_parallel_past(&timeline, &lineage, restored, 20270101000031).value, 0);
 }
 
+static void expect_clusters(bool (*next)(const struct timeline *, struct timeline_extent *), const char *expected)
+{
+    struct timeline_extent extent = {0};
+    char visited[FILES_MAX + 1] = "";
+
+    for (size_t i = 0; i < FILES_MAX && next(&timeline, &extent); i++)
+        visited[i] = (char)extent.cluster.value;
+    expect("the clusters", visited, expected);
+}
+
+static void each_cluster_is_visited_once_by_id_or_by_time(void **state)
+{
+    (void)state;
+    list("a10@1 a11-20@7 b11-20@3 b21-30@9 c10@2 d11-20@3");
+    expect_clusters(timeline_next_cluster, "abcd");
+    expect_clusters(timeline_next_cluster_by_time, "bda");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -377,6 +395,7 @@ int main(void)
         cmocka_unit_test(a_time_after_the_backup_is_refused_if_it_is_known_to_lack_changes),
         cmocka_unit_test(overlaps_are_compared_if_they_matter),
         cmocka_unit_test(a_time_before_a_restore_may_belong_to_the_source),
+        cmocka_unit_test(each_cluster_is_visited_once_by_id_or_by_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
